@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use headwater_base::{AclOperation, Resource};
 use headwater_client::messages::list_groups_response::ListedGroup;
+use headwater_client::shared::ConsumerGroupDescription;
 use headwater_client::{Admin, ErrorCode, TopicPartition, Uuid};
+use headwater_operations::group_batches::{self, CommittedOffsets};
 use headwater_runtime::sync::lock;
 
 use crate::api::{ApiError, PartialLag};
@@ -112,8 +114,17 @@ pub(crate) async fn list(kafka: &Kafka) -> Result<Vec<ListedGroup>> {
 /// Fetches the members and committed offsets of each group. A failure is recorded in that group's
 /// result and does not affect the other groups.
 pub(crate) async fn describe(kafka: &Kafka, groups: Vec<ListedGroup>) -> Vec<GroupState> {
+    let listed = groups.clone();
+    let batches = kafka.run(async move |admin: &Admin| {
+        let described = group_batches::descriptions(admin, listed.iter()).await;
+        Ok((described, group_batches::committed_offsets(admin, &listed).await))
+    });
+    let (mut described, mut committed) = batches.await.unwrap_or_default();
+
     let describe = |listed: ListedGroup| {
         let kafka = kafka.clone();
+        let described = described.remove(&listed.group_id).map(ConsumerGroupDescription::from);
+        let committed = committed.remove(&listed.group_id);
         async move {
             let kind = match (listed.group_type.to_lowercase(), listed.protocol_type) {
                 (kind, protocol)
@@ -131,7 +142,7 @@ pub(crate) async fn describe(kafka: &Kafka, groups: Vec<ListedGroup>) -> Vec<Gro
                 state: listed.group_state,
                 ..GroupState::default()
             };
-            let outcome = group.load(&kafka).await;
+            let outcome = group.load(&kafka, described, committed).await;
             group.error = outcome.err().map(|error| {
                 kafka.explain(error, AclOperation::Describe, Resource::Group(&group.id))
             });
@@ -146,12 +157,21 @@ impl GroupState {
         self.kind == "share"
     }
 
-    async fn load(&mut self, kafka: &Kafka) -> Result<()> {
+    /// Requests what the batches of all groups lack.
+    async fn load(
+        &mut self,
+        kafka: &Kafka,
+        described: Option<ConsumerGroupDescription>,
+        committed: Option<CommittedOffsets>,
+    ) -> Result<()> {
         match &*self.kind {
             "share" => self.load_share_members(kafka).await?,
             "streams" => self.load_streams_members(kafka).await?,
             kind => {
-                let described = within_timeout(kafka.admin.describe_group(&self.id)).await?;
+                let described = match described {
+                    Some(described) => described,
+                    None => within_timeout(kafka.admin.describe_group(&self.id)).await?,
+                };
                 // Keep member assignments only for consumer groups, because other group protocols
                 // do not assign partitions.
                 let reads_partitions = matches!(kind, "classic" | "consumer");
@@ -177,9 +197,11 @@ impl GroupState {
             return self.load_share_offsets(kafka).await;
         }
 
-        for (partition, committed) in
-            within_timeout(kafka.admin.last_committed_offsets(&self.id)).await?
-        {
+        let committed = match committed {
+            Some(committed) => committed,
+            None => within_timeout(kafka.admin.last_committed_offsets(&self.id)).await?,
+        };
+        for (partition, committed) in committed {
             self.partitions.entry(partition).or_default().committed = Some(committed.offset);
         }
         Ok(())

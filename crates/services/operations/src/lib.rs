@@ -7,6 +7,7 @@
 //! - [`loss`] gives up records that no replica has.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`delete_protection`] finds the brokers that do not protect a protected topic.
+//! - [`group_batches`] reads many groups with a few requests.
 //! - [`acls`] finds the ACLs that apply to no request.
 //! - [`passwords`] replaces all SCRAM passwords of a user with one.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
@@ -29,6 +30,7 @@ pub mod delete_protection;
 pub mod doctor;
 mod error;
 pub mod exact;
+pub mod group_batches;
 mod groups;
 mod inventory;
 pub mod loss;

@@ -9,6 +9,7 @@ use headwater_client::admin::{
     IsolationLevel, OffsetSpec, PatternType, ResourceType, TransactionFilter, TransactionState,
 };
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use headwater_client::messages::list_groups_response::ListedGroup;
 use headwater_client::shared::ConsumerGroupDescription;
 use headwater_client::{Admin, ErrorCode, Target, TopicPartition};
 use headwater_health::unknown::{Unknown, silent_brokers};
@@ -23,6 +24,7 @@ use super::queues::ACCEPTS_DEAD_LETTERS;
 use super::upgrade::EarlierBrokers;
 use crate::delete_protection::Enforcement;
 use crate::error::Result;
+use crate::group_batches;
 use crate::inventory::{Inventory, REMOTE_STORAGE, Survey, TopicSettings, topic_names};
 
 const SETTINGS: [&str; 9] = [
@@ -50,6 +52,7 @@ type Offsets = BTreeMap<TopicPartition, i64>;
 /// End offsets, and the committed offsets or the progress of each group.
 struct OffsetSnapshot {
     ends: Offsets,
+    groups: Vec<ListedGroup>,
     commits: BTreeMap<String, Offsets>,
     shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
     /// The listed groups whose offsets could not be read.
@@ -201,7 +204,8 @@ impl<'a> Reader<'a> {
         } else {
             Vec::new()
         };
-        for group in groups {
+        let mut batch = group_batches::committed_offsets(self.admin, &groups).await;
+        for group in &groups {
             if group.group_type.eq_ignore_ascii_case("share") {
                 let listed = self.admin.list_share_group_offsets(&group.group_id, None).await;
                 if listed.is_err() {
@@ -218,20 +222,20 @@ impl<'a> Reader<'a> {
                         },
                     ))
                 });
-                shares.insert(group.group_id, progress.collect());
+                shares.insert(group.group_id.clone(), progress.collect());
             } else if let Ok(listed) =
-                self.admin.list_group_offsets(&group.group_id, None, false).await
+                group_batches::take_offsets(self.admin, &mut batch, &group.group_id).await
             {
-                let offsets =
-                    listed.into_iter().filter_map(|(name, it)| Some((name, it.ok()??.offset)));
-                commits.insert(group.group_id, offsets.collect());
+                let offsets = listed.into_iter().map(|(name, it)| (name, it.offset));
+                commits.insert(group.group_id.clone(), offsets.collect());
             } else {
-                unread_groups.push(group.group_id);
+                unread_groups.push(group.group_id.clone());
             }
         }
         unread_groups.sort_unstable();
 
         Ok(OffsetSnapshot {
+            groups,
             commits,
             shares,
             unread_groups,
@@ -340,16 +344,17 @@ impl<'a> Reader<'a> {
     }
 
     async fn groups(&self, first: &OffsetSnapshot, second: &OffsetSnapshot) -> Vec<Group> {
-        let ids: Vec<_> = second.commits.keys().cloned().collect();
-        let described = self.admin.describe_consumer_groups(&ids).await.into_iter();
-        let mut described: BTreeMap<_, _> = described
-            .filter_map(|(id, it)| Some((id, ConsumerGroupDescription::from(it.ok()?))))
-            .collect();
+        let mut described = group_batches::descriptions(self.admin, second.groups.iter()).await;
+        let others = second.commits.keys().filter(|id| !described.contains_key(*id));
+        let others = self.admin.describe_consumer_groups(&Vec::from_iter(others.cloned())).await;
+        described.extend(others.into_iter().filter_map(|(id, it)| Some((id, it.ok()?))));
 
         let mut groups = Vec::new();
         for (id, commits) in &second.commits {
             let mut group = Group { id: id.clone(), ..Group::default() };
-            if let Some(ConsumerGroupDescription { state, members, .. }) = described.remove(id) {
+            if let Some(ConsumerGroupDescription { state, members, .. }) =
+                described.remove(id).map(Into::into)
+            {
                 let topics: BTreeSet<_> = members
                     .iter()
                     .flat_map(|it| &it.assignment)

@@ -1,5 +1,6 @@
 //! `headwater groups`: shows the offsets and the lag of groups.
 
+mod lag;
 mod members;
 mod reset;
 mod uncommitted;
@@ -7,12 +8,10 @@ mod uncommitted;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
 
 use headwater_client::admin::{AclResourceType, OffsetSpec, ResourceType};
 use headwater_client::config::properties;
-use headwater_client::messages::list_groups_response::ListedGroup;
-use headwater_client::{Admin, Consumer, ErrorCode, TopicPartition};
+use headwater_client::{Admin, Consumer, ErrorCode};
 use headwater_tools::diagnosis::Topics;
 use headwater_tools::json::Json;
 use headwater_tools::table::{Cell, Screen, Table};
@@ -27,15 +26,9 @@ use crate::remote::ownership::{ForceOption, require_free_group};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::{self, OutputFormat};
+pub use lag::without_commits;
+use lag::{GroupLag, Position, group_type, max_lag, read};
 use uncommitted::UncommittedPartition;
-
-/// The largest consumer lag for which the command checks whether the unread offsets are all
-/// transaction markers.
-const MAX_MARKERS: i64 = 8;
-/// The total time limit, across all groups, for finding the transaction markers that are subtracted
-/// from consumer lag.
-const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Arguments of `groups`.
 #[derive(Debug, clap::Args)]
@@ -94,22 +87,6 @@ pub enum GroupsCommand {
     },
 }
 
-/// A group's offset and lag in a partition.
-struct Position {
-    partition: TopicPartition,
-    /// The start offset in a share group.
-    committed: i64,
-    end: i64,
-    /// In a share group, records above the start offset may be finished and then do not count.
-    lag: i64,
-}
-
-struct GroupLag {
-    group: ListedGroup,
-    positions: Vec<Position>,
-    uncommitted: Vec<UncommittedPartition>,
-}
-
 /// A lag as a number, or as a range if partitions without a committed offset have records.
 fn lag_cell(positions: &[Position], uncommitted: &[UncommittedPartition]) -> Cell {
     let lag = total_lag(positions);
@@ -117,10 +94,6 @@ fn lag_cell(positions: &[Position], uncommitted: &[UncommittedPartition]) -> Cel
         0 => lag.to_string(),
         more => format!("{lag} to {}", lag + more),
     })
-}
-
-fn max_lag(uncommitted: &[UncommittedPartition]) -> i64 {
-    uncommitted.iter().map(|it| it.max_lag).sum()
 }
 
 /// Removes the partitions without a committed offset from piped output, because scripts expect a
@@ -138,12 +111,6 @@ fn omit_uncommitted(lag: &mut GroupLag) {
 
 fn total_lag(positions: &[Position]) -> i64 {
     positions.iter().map(|position| position.lag).sum()
-}
-
-/// `classic`, `consumer`, `share` or `streams`. Brokers before Kafka 3.8 report no type and have
-/// only classic groups.
-fn group_type(group: &ListedGroup) -> String {
-    if group.group_type.is_empty() { "classic".to_owned() } else { group.group_type.to_lowercase() }
 }
 
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
@@ -253,25 +220,6 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     })
 }
 
-/// The groups that have members and records to read, but no committed offset at all, each with its
-/// largest possible lag. Sinks and queries are left out, because they commit less often and their
-/// services report their failures. A console consumer without `--group` never commits.
-pub async fn without_commits(admin: &Admin) -> BTreeMap<String, i64> {
-    const EXEMPT_PREFIXES: [&str; 3] = ["_", "connect-", "console-consumer-"];
-
-    let mut found = BTreeMap::new();
-    for group in admin.list_groups(&[], &[]).await.unwrap_or_default() {
-        if group.group_state == "Stable"
-            && !EXEMPT_PREFIXES.iter().any(|prefix| group.group_id.starts_with(prefix))
-            && offsets(admin, &group).await.is_ok_and(|offsets| offsets.is_empty())
-        {
-            let lag = max_lag(&find_uncommitted(admin, &group, &[]).await);
-            found.extend((lag > 0).then_some((group.group_id, lag)));
-        }
-    }
-    found
-}
-
 fn no_group(name: &str) -> Failure {
     Failure(format!("There is no group {name}. `headwater groups` lists them."))
 }
@@ -356,73 +304,6 @@ async fn warn_of_deleted_records(admin: &Admin, groups: &[GroupLag]) {
             others.len()
         ),
     }
-}
-
-/// Reads the offsets and lag of the group `named`, or of all groups if it is `None`.
-async fn read(
-    admin: &Admin,
-    named: Option<&String>,
-    new_consumer: impl Fn() -> headwater_client::Result<Consumer>,
-) -> Result<Vec<GroupLag>, Failure> {
-    let mut groups = Vec::new();
-    for group in admin.list_groups(&[], &[]).await? {
-        if named.is_none_or(|name| *name == group.group_id) {
-            match positions(admin, &group).await {
-                // Skip unauthorized groups with a warning: with DESCRIBE on the cluster, ListGroups
-                // also returns groups that the user may not describe, such as those of the
-                // services.
-                Err(error) if named.is_none() && error.is(ErrorCode::GroupAuthorizationFailed) => {
-                    let id = group.group_id.escape_debug();
-                    eprintln!(
-                        "Warning: group {id} is omitted, because the user lacks DESCRIBE on it."
-                    );
-                }
-                outcome => {
-                    let positions = outcome?;
-                    let uncommitted = find_uncommitted(admin, &group, &positions).await;
-                    groups.push(GroupLag { group, positions, uncommitted });
-                }
-            }
-        }
-    }
-
-    let deadline = Instant::now() + MARKER_TIMEOUT;
-    for GroupLag { positions, .. } in &mut groups {
-        // Subtract transaction markers from the lag. Without READ on the topic this fails, and the
-        // lag includes them.
-        if let Err(error) = discount_markers(&new_consumer, positions, deadline).await {
-            tracing::debug!(%error, "cannot check a lag for transaction markers");
-        }
-    }
-    Ok(groups)
-}
-
-/// Sets the lag to 0 where only transaction markers follow the committed offset. No consumer
-/// receives those.
-async fn discount_markers(
-    new_consumer: impl Fn() -> headwater_client::Result<Consumer>,
-    positions: &mut [Position],
-    deadline: Instant,
-) -> headwater_client::Result<()> {
-    let mut open: Vec<_> =
-        positions.iter_mut().filter(|it| (1..=MAX_MARKERS).contains(&it.lag)).collect();
-    if open.is_empty() {
-        return Ok(());
-    }
-    let consumer = new_consumer()?;
-    consumer.assign(open.iter().map(|it| it.partition.clone()).collect());
-    open.iter().try_for_each(|it| consumer.seek(&it.partition, it.committed))?;
-    while !open.is_empty() && Instant::now() < deadline {
-        let batch = consumer.poll(POLL_INTERVAL).await?;
-        for record in batch.records() {
-            open.retain(|it| it.partition != record.place());
-        }
-        let reached = consumer.positions();
-        let is_at_end =
-            |it: &Position| reached.get(&it.partition).is_some_and(|to| to.offset >= it.end);
-        open.extract_if(.., |it| is_at_end(it)).for_each(|it| it.lag = 0);
-    }
-    consumer.close().await
 }
 
 async fn list(groups: &[GroupLag], shows_all: bool, server: &ServerOption) -> String {
@@ -521,61 +402,4 @@ fn partition_table(GroupLag { group, positions, uncommitted }: &GroupLag) -> Tab
         );
     }
     table
-}
-
-async fn find_uncommitted(
-    admin: &Admin,
-    group: &ListedGroup,
-    positions: &[Position],
-) -> Vec<UncommittedPartition> {
-    let id = &group.group_id;
-    let assigned = match &*group_type(group) {
-        _ if group.group_state == "Empty" => return Vec::new(),
-        "streams" => uncommitted::streams_assignment(admin, id).await,
-        _ if group.protocol_type == "consumer" => uncommitted::consumer_assignment(admin, id).await,
-        _ => return Vec::new(),
-    };
-    let warn = |error: &_| {
-        eprintln!("Warning: cannot read the assignment of group {}: {error}", id.escape_debug())
-    };
-    let mut assigned = assigned.inspect_err(warn).unwrap_or_default();
-    for position in positions {
-        assigned.remove(&position.partition);
-    }
-    uncommitted::measure(admin, &assigned).await
-}
-
-/// The group's offset in each partition, with the lag where the broker reports it.
-async fn offsets(
-    admin: &Admin,
-    group: &ListedGroup,
-) -> headwater_client::Result<BTreeMap<TopicPartition, (i64, Option<i64>)>> {
-    if group_type(group) == "share" {
-        let offsets = admin.list_share_group_offsets(&group.group_id, None).await?.into_iter();
-        return Ok(offsets
-            .filter_map(|(partition, offset)| {
-                offset.ok()?.map(|it| (partition, (it.start_offset, it.lag)))
-            })
-            .collect());
-    }
-    let offsets = admin.list_group_offsets(&group.group_id, None, false).await?.into_iter();
-    Ok(offsets
-        .filter_map(|(partition, offset)| Some((partition, (offset.ok()??.offset, None))))
-        .collect())
-}
-
-async fn positions(admin: &Admin, group: &ListedGroup) -> headwater_client::Result<Vec<Position>> {
-    let offsets = offsets(admin, group).await?;
-    let asked = offsets.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
-    let ends = admin.list_offsets(asked, READ_ALL).await.into_iter();
-    // Skip partitions without an end offset, such as deleted ones.
-    let ends = ends.filter_map(|(partition, end)| Some((partition, end.ok()?.offset)));
-    let mut positions: Vec<Position> = ends
-        .map(|(partition, end)| {
-            let (committed, lag) = offsets.get(&partition).copied().unwrap_or((end, None));
-            Position { partition, committed, end, lag: lag.unwrap_or(end - committed).max(0) }
-        })
-        .collect();
-    positions.sort_by(|a, b| a.partition.cmp(&b.partition));
-    Ok(positions)
 }

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::PartitionIndex;
-use headwater_client::admin::OffsetSpec;
+use headwater_client::admin::{GroupDescription, OffsetSpec};
 use headwater_client::shared::ConsumerGroupDescription;
 use headwater_client::{Admin, Result, TopicPartition};
 
 use crate::remote::admin::READ_ALL;
 
+#[derive(Clone)]
 pub struct UncommittedPartition {
     pub partition: TopicPartition,
     pub end: i64,
@@ -17,14 +18,19 @@ pub struct UncommittedPartition {
     pub max_lag: i64,
 }
 
-/// The partitions that the members of a consumer group are assigned.
-pub async fn consumer_assignment(admin: &Admin, group: &str) -> Result<BTreeSet<TopicPartition>> {
-    let mut assigned = BTreeSet::new();
-    for (_, described) in admin.describe_consumer_groups(&[group.to_owned()]).await {
-        let members = ConsumerGroupDescription::from(described?).members;
-        assigned.extend(members.into_iter().flat_map(|member| member.assignment));
+/// The partitions that the members of a consumer group are assigned. The group is described
+/// unless it has been.
+pub async fn consumer_assignment(
+    admin: &Admin,
+    group: &str,
+    mut described: Option<GroupDescription>,
+) -> Result<BTreeSet<TopicPartition>> {
+    if described.is_none() {
+        let mut each = admin.describe_consumer_groups(&[group.to_owned()]).await;
+        described = each.pop().map(|(_, it)| it).transpose()?;
     }
-    Ok(assigned)
+    let members = described.into_iter().flat_map(|it| ConsumerGroupDescription::from(it).members);
+    Ok(members.flat_map(|member| member.assignment).collect())
 }
 
 /// The input partitions of the active tasks of a streams group.
@@ -79,7 +85,7 @@ async fn with_leader(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Ve
 pub async fn measure(
     admin: &Admin,
     partitions: &BTreeSet<TopicPartition>,
-) -> Vec<UncommittedPartition> {
+) -> BTreeMap<TopicPartition, UncommittedPartition> {
     let partitions = with_leader(admin, partitions).await;
     let offsets = async |spec: OffsetSpec| {
         let listed = admin
@@ -91,11 +97,8 @@ pub async fn measure(
     };
     let starts = offsets(OffsetSpec::Earliest).await;
     let measured = offsets(OffsetSpec::Latest).await.into_iter().filter_map(|(partition, end)| {
-        Some(UncommittedPartition {
-            max_lag: (end - starts.get(&partition)?).max(0),
-            partition,
-            end,
-        })
+        let max_lag = (end - starts.get(&partition)?).max(0);
+        Some((partition.clone(), UncommittedPartition { partition, end, max_lag }))
     });
     measured.collect()
 }
