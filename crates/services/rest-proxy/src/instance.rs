@@ -3,6 +3,7 @@
 
 mod auto_commit;
 mod eviction;
+mod pace;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,6 +18,7 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 pub(crate) use self::auto_commit::AutoCommit;
+pub(crate) use self::pace::Pace;
 use crate::added_partitions::AddedPartitions;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
@@ -76,6 +78,8 @@ pub(crate) struct Instance {
     pub added_partitions: Option<AddedPartitions>,
     /// Set unless the instance or the server names `enable.auto.commit`.
     pub auto_commit: Option<AutoCommit>,
+    /// Set if a response may have the records of several polls.
+    pub pace: Option<Pace>,
     /// The consumer's token, if the instance was created with one.
     token: Option<RenewableToken>,
     /// Whether the current request has replaced `token`.
@@ -116,6 +120,7 @@ impl Instance {
             default_timeout,
             added_partitions: None,
             auto_commit: None,
+            pace: None,
             token,
             is_renewed: false,
             user_groups: Some(caller.groups().to_vec()),
@@ -278,21 +283,22 @@ impl Instance {
         }
     }
 
-    /// Polls the consumer. The records are returned again unless [`Instance::deliver`] follows. An
-    /// HTTP response must not combine two polls, because the second may commit the records of the
-    /// first.
+    /// Polls the consumer. The records are returned again unless [`Instance::deliver`] follows. A
+    /// fast client gets several polls, until they have about `max_bytes`.
     pub(crate) async fn poll(
         &mut self,
         timeout: Duration,
+        max_bytes: usize,
         abandoned: &Abandoned,
     ) -> Result<Vec<ConsumerRecord>> {
+        let allowance = self.pace.as_mut().map(|it| it.allowance(max_bytes)).unwrap_or_default();
         self.commit_previous_response().await;
         self.evicted_at = None;
         if self.membership == Membership::Left {
             self.subscribe(self.subscription.clone()).await?;
         }
 
-        let polled = self.next_records(timeout, abandoned).await;
+        let polled = self.next_records(timeout, allowance, abandoned).await;
         self.commit_processed().await;
         self.last_used = Instant::now();
         let records = polled?;
@@ -305,6 +311,7 @@ impl Instance {
     async fn next_records(
         &mut self,
         timeout: Duration,
+        mut allowance: pace::Allowance,
         Abandoned(abandoned): &Abandoned,
     ) -> Result<Vec<ConsumerRecord>> {
         // The poll that reports lost partitions has already dropped their positions.
@@ -314,6 +321,7 @@ impl Instance {
         let is_joining = self.membership == Membership::Joining;
         let mut deadline = Instant::now() + if is_joining { JOIN_TIMEOUT } else { timeout };
         let mut denial = None;
+        let mut records = Vec::new();
         loop {
             if let Some(added) = &mut self.added_partitions {
                 added.seek(&mut self.consumer).await?;
@@ -324,22 +332,39 @@ impl Instance {
             let Some(event) = poll.await else {
                 return match denial {
                     Some(denial) => self.report(denial).await,
-                    None => Ok(Vec::new()),
+                    None => Ok(records),
                 };
             };
+
+            // Any other event finds the consumer as if nothing had been polled for this response. A
+            // discontinuity is found again, once the records before it have been delivered.
+            if !records.is_empty() && !matches!(event, Ok(ConsumerEvent::Records(_))) {
+                (records, allowance) = Default::default();
+                self.rewind().await?;
+                deadline = Instant::now() + timeout;
+                if event.as_ref().is_err_and(|error| error.discontinuity().is_some()) {
+                    continue;
+                }
+            }
+
             match event {
                 Ok(ConsumerEvent::Records(batch)) => {
-                    let records = Vec::from_iter(ConsumerRecords::from(batch));
-                    self.undelivered = first_offsets(&records);
-                    for (partition, offset) in &self.undelivered {
-                        self.first_polled.entry(partition.clone()).or_insert(*offset);
+                    let polled = Vec::from_iter(ConsumerRecords::from(batch));
+                    for (partition, offset) in first_offsets(&polled) {
+                        self.first_polled.entry(partition.clone()).or_insert(offset);
+                        self.undelivered.entry(partition).or_insert(offset);
                     }
+                    let polls_again = allowance.has_room_after(&polled);
+                    records.extend(polled);
 
                     if let Some(denial) = denial {
                         return self.report(denial).await;
                     }
                     self.membership = Membership::Settled;
-                    return Ok(records);
+                    if !polls_again {
+                        return Ok(records);
+                    }
+                    deadline = Instant::now();
                 }
                 Ok(ConsumerEvent::Assigned(partitions)) => {
                     self.commit_after_eviction().await;
@@ -457,9 +482,17 @@ impl Instance {
         }
     }
 
-    /// Notes that the last poll's records, except for `rest`, are in the response with `receipt`.
-    pub(crate) fn deliver(&mut self, receipt: oneshot::Receiver<()>, rest: &[ConsumerRecord]) {
-        self.delivery = Some(Delivery { receipt, rest: first_offsets(rest) });
+    /// Notes that the first `count` polled records are in the response with `receipt`.
+    pub(crate) fn deliver(
+        &mut self,
+        receipt: oneshot::Receiver<()>,
+        records: &[ConsumerRecord],
+        count: usize,
+    ) {
+        if let Some(pace) = &mut self.pace {
+            pace.note_response(count);
+        }
+        self.delivery = Some(Delivery { receipt, rest: first_offsets(&records[count..]) });
     }
 
     /// Seeks back to the first records that the client has not received.
@@ -508,8 +541,8 @@ fn is_denial(error: &headwater_client::Error) -> bool {
 
 fn first_offsets(records: &[ConsumerRecord]) -> Undelivered {
     let mut offsets = Undelivered::new();
-    for record in records {
-        offsets.entry(record.topic_partition()).or_insert(record.offset);
+    for part in records.chunk_by(|a, b| a.partition == b.partition && a.topic == b.topic) {
+        offsets.entry(part[0].topic_partition()).or_insert(part[0].offset);
     }
     offsets
 }

@@ -19,7 +19,7 @@ use crate::added_partitions::AddedPartitions;
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
-use crate::instance::{AutoCommit, GroupAtLatest, Instance, Subscription};
+use crate::instance::{AutoCommit, GroupAtLatest, Instance, Pace, Subscription};
 use crate::instances::{InstanceId, LockedInstance};
 use crate::settings::of_clients;
 
@@ -144,6 +144,9 @@ pub(super) async fn create(
     let mut instance =
         Instance::new(consumer, &call.caller, token, group_at_latest, format, timeout);
     instance.auto_commit = auto_commit;
+    // A consumer that commits by itself could commit the first poll of a response with the second.
+    instance.pace =
+        (!consumer_commits && !defaults.contains_key("max.poll.records")).then(Pace::default);
     instance.added_partitions =
         (config.reset == ResetPolicy::Latest).then(AddedPartitions::default);
 

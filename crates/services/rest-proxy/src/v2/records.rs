@@ -97,7 +97,7 @@ pub(super) async fn fetch(
         .and_then(|ms| u64::try_from(ms).ok())
         .map_or(instance.default_timeout, Duration::from_millis);
 
-    let records = match instance.poll(timeout.min(MAX_TIMEOUT), &abandoned).await {
+    let records = match instance.poll(timeout.min(MAX_TIMEOUT), max_bytes, &abandoned).await {
         Err(error) if error.kind == ErrorKind::InstanceNotFound => {
             drop(instance);
             call.proxy.instances.remove(&id).await?;
@@ -139,10 +139,10 @@ pub(super) async fn fetch(
         }
     }
 
-    let rest = &records[fetched.len()..];
+    let count = fetched.len();
     let (response, receipt) =
         with_receipt(([(header::CONTENT_TYPE, media_type)], Json(fetched)).into_response());
-    instance.deliver(receipt, rest);
+    instance.deliver(receipt, &records, count);
     Ok(response)
 }
 

@@ -261,6 +261,35 @@ fn giving_up_a_partition_at_latest_without_a_commit_is_counted() {
 }
 
 #[test]
+fn a_fast_client_needs_few_requests_and_gets_each_record_once() {
+    const RECORDS: usize = 12_000;
+
+    for (settings, is_paced) in [(&[][..], true), (&[("consumer.max.poll.records", "500")], false)]
+    {
+        let proxy = Proxy::start(settings);
+        let records = Vec::from_iter((0..RECORDS).map(|value| json!({"value": value})));
+        proxy.send("POST /topics/t", "json", json!({"records": records}), 200);
+        let instance = proxy.subscribe("g", "json");
+
+        // The client is fast because it parses the responses later.
+        let mut responses = Vec::<String>::new();
+        let last = format!(r#""offset":{}}}]"#, RECORDS - 1);
+        while responses.last().is_none_or(|body| !body.ends_with(&last)) {
+            assert!(responses.len() < RECORDS / 100);
+            responses.push(proxy.raw(&format!("GET {instance}/records"), "json", "").body);
+        }
+
+        let parse = |body: &String| serde_json::from_str::<Vec<serde_json::Value>>(body).unwrap();
+        let values = responses.iter().flat_map(parse).map(|it| it["value"].clone());
+        assert!(values.eq((0..RECORDS).map(|value| json!(value))));
+        assert_eq!(responses.len() < RECORDS / 500, is_paced, "{}", responses.len());
+
+        let committed = RECORDS - parse(&responses[responses.len() - 1]).len();
+        assert_eq!(proxy.committed("g").map(|it| it.offset), Some(committed as i64));
+    }
+}
+
+#[test]
 fn the_servers_consumer_settings_are_defaults() {
     let proxy = Proxy::start(&[
         ("consumer.enable.auto.commit", "false"),
