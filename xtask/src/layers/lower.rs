@@ -102,6 +102,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     // The default partitioner of librdkafka is CRC-32.
     Row { folder: "crates/core/keys", ours: &["records"], others: &["crc-fast"] },
+    Row { folder: "crates/core/times", ours: &["protocol"], others: &[] },
     // The partition transform `bucket` is Murmur3.
     Row {
         folder: "crates/core/iceberg",
@@ -134,7 +135,15 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/import",
         ours: &["text", "csv", "schema"],
-        others: &["base64", "data-encoding", "serde", "serde_json", "sha2", "thiserror"],
+        others: &[
+            "base64",
+            "crc-fast",
+            "data-encoding",
+            "serde",
+            "serde_json",
+            "sha2",
+            "thiserror",
+        ],
     },
     // Strimzi's resources are YAML.
     Row {
@@ -237,6 +246,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/shell/broker",
         ours: &[
+            "times",
             "java",
             "base",
             "protocol",

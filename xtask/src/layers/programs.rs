@@ -99,6 +99,7 @@ pub(super) const ROWS: &[Row] = &[
             "filter",
             "import",
             "export",
+            "times",
             "topic-profile",
             "host",
             "query",

@@ -98,7 +98,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/services/topic-profile",
-        ours: &["keys", "client", "serdes"],
+        ours: &["keys", "times", "client", "serdes"],
         others: &[],
     },
     // A copy's pages have CRC-32C sums, and `rustix` tells the free space of its file system.
@@ -151,6 +151,7 @@ pub(super) const ROWS: &[Row] = &[
             "filter",
             "import",
             "export",
+            "times",
             "topic-profile",
             "schema",
             "security",

@@ -2,7 +2,8 @@
 //!
 //! In both export formats, a key or value is a string for text and JSON for decoded content. If the
 //! raw bytes cannot be derived from that field, a second field has them in Base64, and a third has
-//! a checksum of both. A fourth has the label of the schema. Only `consume` includes the topic.
+//! a checksum of both. A fourth has the label of the schema. Only `consume` includes the topic, and
+//! a CRC that makes the checksum unnecessary for an unedited line.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +14,18 @@ use headwater_schema::{
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
-use crate::checksum::{checksum, matches_stored_bytes};
+use crate::checksum::{checksum, matches_stored_bytes, text_crc};
 use crate::error::{Warnings, json_problem};
-use crate::json::text_of;
+use crate::json::{Text, text_of};
 use crate::{
     Decoding, ErrorKind, MAX_DOWNLOAD_BYTES, Options, Record, RegisteredSchema, SchemaDefinition,
     Schemas, Warning,
 };
 
 #[derive(Deserialize)]
-struct Line<'a> {
-    topic: Option<String>,
+pub(crate) struct Line<'a> {
+    #[serde(borrow)]
+    topic: Option<Text<'a>>,
     partition: i32,
     offset: i64,
     timestamp: i64,
@@ -32,13 +34,17 @@ struct Line<'a> {
     #[serde(borrow, default, deserialize_with = "present")]
     value: Option<&'a RawValue>,
     #[serde(alias = "keyBase64")]
-    key_base64: Option<String>,
+    key_base64: Option<Text<'a>>,
     #[serde(alias = "valueBase64")]
-    value_base64: Option<String>,
+    value_base64: Option<Text<'a>>,
     #[serde(alias = "keyChecksum")]
-    key_checksum: Option<String>,
+    key_checksum: Option<Text<'a>>,
     #[serde(alias = "valueChecksum")]
-    value_checksum: Option<String>,
+    value_checksum: Option<Text<'a>>,
+    #[serde(rename = "keyCrc")]
+    key_crc: Option<Text<'a>>,
+    #[serde(rename = "valueCrc")]
+    value_crc: Option<Text<'a>>,
     #[serde(alias = "keySchema")]
     key_schema: Option<String>,
     #[serde(alias = "valueSchema")]
@@ -62,8 +68,8 @@ struct Header<'a> {
     #[serde(borrow, default, deserialize_with = "present")]
     value: Option<&'a RawValue>,
     #[serde(alias = "valueBase64")]
-    value_base64: Option<String>,
-    value_checksum: Option<String>,
+    value_base64: Option<Text<'a>>,
+    value_checksum: Option<Text<'a>>,
 }
 
 /// Deserializes an explicit JSON null as `Some`, to distinguish it from an absent field, which must
@@ -78,7 +84,7 @@ pub fn may_be_long(bytes: &[u8]) -> bool {
     bytes.len() == size_of::<i64>() && bytes[0] == 0
 }
 
-fn parse(text: &str) -> Result<Line<'_>, ErrorKind> {
+pub(crate) fn parse(text: &str) -> Result<Line<'_>, ErrorKind> {
     serde_json::from_str(text).map_err(|error| {
         ErrorKind::InvalidExport(match crate::kcat::record(0, text.as_bytes()) {
             Ok(_) => "kcat wrote it; use --input-format kcat".to_owned(),
@@ -108,15 +114,15 @@ pub(crate) struct Export {
 }
 
 impl Export {
-    /// Parses one exported record. `None` if it is buffered for sorting or skipped.
+    /// Converts one exported record, whose text has `bytes`. `None` if it is buffered for sorting or
+    /// skipped.
     pub fn record(
         &mut self,
         number: u64,
-        text: &str,
+        (line, bytes): (Line<'_>, usize),
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Option<Record>, ErrorKind> {
-        let line = parse(text)?;
         line.schemas.into_iter().try_for_each(|definition| self.schemas.add(definition))?;
         self.settings = self.settings.take().or(line.settings);
 
@@ -132,29 +138,24 @@ impl Export {
         }
 
         let mut reader = Reader { is_of_consume: line.topic.is_some(), number, warnings };
-        let key = Content {
-            name: "key",
-            json: line.key,
-            base64: line.key_base64,
-            checksum: line.key_checksum,
-        };
-        let value = Content {
-            name: "value",
-            json: line.value,
-            base64: line.value_base64,
-            checksum: line.value_checksum,
-        };
+        let mut key =
+            Content::new("key", line.key, [line.key_base64, line.key_checksum, line.key_crc]);
+        let texts = [line.value_base64, line.value_checksum, line.value_crc];
+        let mut value = Content::new("value", line.value, texts);
 
         let headers = reader.headers(line.headers)?;
         let has_header = |name: &str| headers.iter().any(|(other, _)| other == name);
         let (key_schema, value_schema) = (&options.key_schema, &options.value_schema);
-        let mut key_bytes = reader.restore(&key, key_schema.as_ref(), ErrorKind::Key)?;
-        let mut value_bytes = reader.restore(&value, value_schema.as_ref(), ErrorKind::Value)?;
+        let mut key_bytes = reader.restore(&mut key, key_schema.as_ref(), ErrorKind::Key)?;
+        let mut value_bytes =
+            reader.restore(&mut value, value_schema.as_ref(), ErrorKind::Value)?;
         let decimals = &mut DecimalForms::default();
         if key_schema.is_some() && !has_header(KEY_ID_HEADER) {
+            key.is_unedited = false;
             key_bytes = encoded(key_bytes, key.name, |text| options.encode_key(text, decimals))?;
         }
         if value_schema.is_some() && !has_header(VALUE_ID_HEADER) {
+            value.is_unedited = false;
             value_bytes =
                 encoded(value_bytes, value.name, |it| options.encode_value(it, decimals))?;
         }
@@ -176,9 +177,10 @@ impl Export {
         };
         let key_frame = record.key.as_deref().and_then(|it| frame_of(KEY_ID_HEADER, it));
         let value_frame = record.value.as_deref().and_then(|it| frame_of(VALUE_ID_HEADER, it));
-        let key_decoding = key_frame.and(key.decoding(record.key.as_deref(), line.key_schema));
+        let key_decoding =
+            key_frame.and_then(|_| key.decoding(record.key.as_deref(), line.key_schema));
         let value_decoding =
-            value_frame.and(value.decoding(record.value.as_deref(), line.value_schema));
+            value_frame.and_then(|_| value.decoding(record.value.as_deref(), line.value_schema));
 
         let has_id = value_frame.is_some_and(|it| matches!(it.id, SchemaId::Id(1..)));
         let key_has_id = key_frame.is_some_and(|it| matches!(it.id, SchemaId::Id(1..)))
@@ -195,7 +197,7 @@ impl Export {
             return Ok(Some(record));
         }
 
-        self.held_bytes += text.len() + size_of::<Record>();
+        self.held_bytes += bytes + size_of::<Record>();
         self.held.push((line.offset, record));
         if self.held_bytes > MAX_DOWNLOAD_BYTES {
             Err(ErrorKind::DownloadTooLarge)
@@ -217,15 +219,31 @@ impl Export {
 struct Content<'a> {
     name: &'static str,
     json: Option<&'a RawValue>,
-    base64: Option<String>,
-    checksum: Option<String>,
+    base64: Option<Text<'a>>,
+    checksum: Option<Text<'a>>,
+    /// Whether the checksum is known to fit the JSON and the bytes to import.
+    is_unedited: bool,
 }
 
-impl Content<'_> {
+impl<'a> Content<'a> {
+    fn new(
+        name: &'static str,
+        json: Option<&'a RawValue>,
+        [base64, checksum, crc]: [Option<Text<'a>>; 3],
+    ) -> Self {
+        let has_crc = || {
+            let crc = u64::from_str_radix(crc.as_deref()?, 16).ok()?;
+            Some(crc == text_crc(json?.get(), base64.as_deref()?, checksum.as_deref()?))
+        };
+        Self { name, json, is_unedited: has_crc() == Some(true), base64, checksum }
+    }
+
     /// Whether the export has more than the bytes, as text, in Base64 or in hexadecimal digits.
     fn has_json(&self) -> bool {
         let Some(json) = self.json else { return false };
-        let Ok(text) = serde_json::from_str::<String>(json.get()) else { return true };
+        let string =
+            json.get().starts_with('"').then(|| serde_json::from_str::<String>(json.get()));
+        let Some(Ok(text)) = string else { return true };
         let Ok(Some(bytes)) = bytes_of(self.json, self.base64.as_deref()) else { return false };
         text != String::from_utf8_lossy(&bytes) && text != data_encoding::HEXLOWER.encode(&bytes)
     }
@@ -234,7 +252,7 @@ impl Content<'_> {
     /// export did not decode them, or if they have been encoded again.
     fn decoding(&self, bytes: Option<&[u8]>, label: Option<String>) -> Option<Decoding> {
         let (json, bytes) = self.json.zip(bytes)?;
-        if *self.checksum.as_ref()? != checksum(json.get(), bytes) {
+        if !self.is_unedited && *self.checksum.as_deref()? != *checksum(json.get(), bytes) {
             return None;
         }
 
@@ -259,20 +277,15 @@ impl Reader<'_> {
     fn headers(&mut self, exported: Vec<Header<'_>>) -> Result<Vec<RestoredHeader>, ErrorKind> {
         let mut headers = Vec::new();
         for it in exported {
-            let content = Content {
-                name: "header",
-                json: it.value,
-                base64: it.value_base64,
-                checksum: it.value_checksum,
-            };
-            headers.push((it.name, self.unedited(&content)?));
+            let texts = [it.value_base64, it.value_checksum, None];
+            headers.push((it.name, self.unedited(&mut Content::new("header", it.value, texts))?));
         }
         Ok(headers)
     }
 
     fn restore(
         &mut self,
-        content: &Content<'_>,
+        content: &mut Content<'_>,
         schema: Option<&RegisteredSchema>,
         kind: fn(RecordError) -> ErrorKind,
     ) -> Result<Option<Vec<u8>>, ErrorKind> {
@@ -299,6 +312,7 @@ impl Reader<'_> {
             // Encode the JSON only if the user may have edited it. Otherwise it can be the hex dump
             // of a record that the export could not decode, or belong to another registry's id.
             let is_decoded = |json: &&RawValue| match &content.checksum {
+                _ if content.is_unedited => false,
                 None if !is_string => true,
                 checksum => matches_stored_bytes(json, &stored, checksum.as_deref()) == Some(false),
             };
@@ -315,11 +329,14 @@ impl Reader<'_> {
 
     /// Returns the raw bytes of an exported key or value. Fails if the decoded JSON exported
     /// alongside them no longer matches, for example because it was edited.
-    fn unedited(&mut self, content: &Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
+    fn unedited(&mut self, content: &mut Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
         let bytes = bytes_of(content.json, content.base64.as_deref())?;
-        if let (Some(json), Some(base64), Some(bytes)) = (content.json, &content.base64, &bytes) {
+        if !content.is_unedited
+            && let (Some(json), Some(base64), Some(bytes)) =
+                (content.json, content.base64.as_deref(), &bytes)
+        {
             match matches_stored_bytes(json, bytes, content.checksum.as_deref()) {
-                Some(true) => {}
+                Some(true) => content.is_unedited = content.checksum.is_some(),
                 Some(false) => {
                     return Err(ErrorKind::TwoReadings {
                         part: content.name,

@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 
 use crate::error::Warnings;
 use crate::escaped::EscapedRows;
-use crate::export::{Export, is_export};
+use crate::export::{self, Export, is_export};
 use crate::table::{Row, Table, TableCell, is_blank_row};
 use crate::{
     ColumnTypes, Error, ErrorKind, Format, KeySource, MAX_ITEM_BYTES, Options, Record, Schemas,
@@ -173,7 +173,15 @@ impl Importer {
                     return Ok(Some(record));
                 }
             } else if let Some((number, line)) = self.next_line()? {
-                self.split(number, &line)?;
+                let Some(parsed) = self.whole_export_line(&line) else {
+                    self.split(number, &line)?;
+                    continue;
+                };
+                let Self { export, options, warnings, .. } = self;
+                let record = export.record(number, (parsed, line.len()), options, warnings);
+                if let Some(record) = record.map_err(|kind| kind.at(number))? {
+                    return Ok(Some(record));
+                }
             } else {
                 if self.lines.has_ended() {
                     self.finish()?;
@@ -183,6 +191,16 @@ impl Importer {
                 }
             }
         }
+    }
+
+    /// Parses a line that is one exported record, as all are unless a tool has formatted the file.
+    /// Splitting it into JSON values first would read it three times.
+    fn whole_export_line<'a>(&self, line: &'a str) -> Option<export::Line<'a>> {
+        let is_expected = self.options.format == Some(Format::Export)
+            && self.has_read_text
+            && self.values.is_empty()
+            && line.starts_with('{');
+        is_expected.then(|| serde_json::from_str(line).ok()).flatten()
     }
 
     fn next_line(&mut self) -> Result<Option<(u64, String)>, Error> {
@@ -293,7 +311,7 @@ impl Importer {
         match (item, &mut self.table) {
             (Item::Sorted(record), _) => Ok(Some(*record)),
             (Item::Text(text), _) if options.format == Some(Format::Export) => {
-                self.export.record(line, &text, options, warnings)
+                self.export.record(line, (export::parse(&text)?, text.len()), options, warnings)
             }
             (Item::Text(text), _) if options.format == Some(Format::Kcat) => {
                 kcat::record(line, &self.lines.bytes_of(&text)).map(Some)

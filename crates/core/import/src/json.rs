@@ -1,12 +1,27 @@
 //! Splits input lines into JSON values. A value may span lines, and a line may have several.
 
+use std::borrow::Cow;
 use std::fmt;
+use std::ops::Deref;
 
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::error::json_problem;
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
+
+/// A JSON string, which is borrowed unless it has escapes.
+#[derive(serde::Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
+impl Deref for Text<'_> {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
 
 /// JSON values as text, each with the number of the line on which it starts.
 type Numbered = Vec<(u64, String)>;
@@ -21,6 +36,11 @@ pub(crate) struct Values {
 }
 
 impl Values {
+    /// Whether no value has begun on an earlier line.
+    pub fn is_empty(&self) -> bool {
+        self.text.is_empty()
+    }
+
     /// Adds an input line, and returns the JSON values that it completes.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Numbered, Error> {
         // Detect a missing closing brace when the next line starts a new object, so that the error

@@ -28,7 +28,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-pub use checksum::checksum;
+pub use checksum::{checksum, decoded_members};
 pub use error::{Error, ErrorKind, Warning};
 pub use export::{is_export, may_be_long};
 pub use headwater_schema::DecimalSeparator;

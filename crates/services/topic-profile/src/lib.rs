@@ -1,5 +1,6 @@
 //! Finds out how a topic's producers write: their partitioner, key format and schemas. The
 //! commands, the console and SQL use this, so that a manual write fits the topic's other records.
+//! It also finds the offsets that they need to read for a time range.
 //!
 //! **Invariants.** Everything is read with the caller's own clients, and nothing is stored or
 //! committed. Memory has a bound that does not depend on the size of the topic.
@@ -10,6 +11,7 @@ mod placer;
 mod ranges;
 mod sample;
 mod search;
+mod times;
 
 pub use headwater_keys::{
     Doubt, KeyFormat, KeySample, Partitioner, Placement, encodes_integer, integer_key,
@@ -19,6 +21,7 @@ pub use placer::{Compaction, KeyPlacer, PlacedKeys, SEARCH_TIME, place_keys};
 pub use ranges::{CONSUMER_SETTINGS, RangeReader, Ranges, shared_consumer, whole_ranges};
 pub use sample::{SAMPLE_TIMEOUT, SampledEnds, sample_keys};
 pub use search::LiveKeys;
+pub use times::{end_of_times, next_in_times};
 
 /// The latest schema of a topic's keys or values, by the default subject name strategy.
 pub async fn latest_schema(

@@ -15,6 +15,7 @@ mod configuration;
 mod controller_port;
 mod copies;
 mod cordons;
+mod costs;
 #[cfg(feature = "services")]
 mod default_protection;
 #[cfg(feature = "services")]

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::*;
 
+mod checksums;
 mod databases;
 mod inference;
 mod mistakes;

@@ -168,5 +168,6 @@ impl State {
     pub(super) fn distrust_indexes(&mut self) {
         self.forget_indexes();
         self.indexes_outdated = true;
+        self.time_bounds = None;
     }
 }

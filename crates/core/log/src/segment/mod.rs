@@ -14,6 +14,7 @@ pub(crate) mod recover;
 mod replace;
 pub(crate) mod scan;
 pub(crate) mod sync;
+pub(crate) mod time_bounds;
 mod timestamps;
 mod torn;
 pub(crate) mod verify;
@@ -86,6 +87,8 @@ pub(crate) struct State {
     unindexed_bytes: u64,
     /// The largest timestamp of the first batch, once known.
     first_timestamp: Option<i64>,
+    /// What searches have found out about the records' timestamps.
+    time_bounds: Option<Arc<time_bounds::TimeBounds>>,
     recent: VecDeque<Located>,
     /// The locations of the consecutive batches found by the last lookup, cached because a reader
     /// usually fetches those batches next.

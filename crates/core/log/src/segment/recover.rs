@@ -452,6 +452,7 @@ impl Segment {
         state.fresh_from = state.fresh_from.filter(|from| *from < position);
         state.max_timestamp = None;
         state.expected.max_timestamp = None;
+        state.time_bounds = None;
 
         let relative = self.relative(first_removed);
         if let Some(offsets) = &mut state.offsets {

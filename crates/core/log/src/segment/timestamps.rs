@@ -10,7 +10,7 @@ use crate::error::LogError;
 use crate::names::FileKind;
 
 /// Maximum uncompressed size of one batch's records in a timestamp search.
-const RECORDS_LIMIT: usize = 256 << 20;
+pub(super) const RECORDS_LIMIT: usize = 256 << 20;
 /// How many empty batches at the start of a segment are skipped to find its first timestamp.
 const MAX_LEADING_FILLERS: usize = 8;
 

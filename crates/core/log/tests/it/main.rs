@@ -24,5 +24,6 @@ mod std_disk;
 mod support;
 mod swap_order;
 mod tiered;
+mod time_ranges;
 mod unlocked;
 mod writes;

@@ -11,10 +11,12 @@ use headwater_client::messages::fetch_response::PartitionData;
 use headwater_client::{Admin, Target, Uuid};
 use headwater_records::control::ControlType;
 use headwater_records::{BatchError, BatchHeader, BatchView, RecordsError, Scratch, batches};
+use headwater_times::TimeLookup;
+use headwater_topic_profile::next_in_times;
 
 use crate::api::{ApiError, TransactionOutcome};
 use crate::error::Result;
-use crate::kafka::{Kafka, TopicMetadata, name_of};
+use crate::kafka::{Kafka, TopicMetadata, name_of, partition};
 
 /// The most bytes that one batch may decompress to.
 const MAX_BATCH_BYTES: usize = 64 << 20;
@@ -150,6 +152,12 @@ impl Source {
             self.kafka.explain(error, AclOperation::Read, Resource::Topic(&self.topic))
         })?;
         Ok(data)
+    }
+
+    pub(crate) async fn next_in_times(&self, lookup: TimeLookup) -> Range<i64> {
+        let (name, all) = (partition(&self.topic, self.partition), lookup.offsets.clone());
+        let work = async move |admin: &Admin| Ok(next_in_times(admin, &name, &lookup).await);
+        self.kafka.run(work).await.unwrap_or(all)
     }
 
     /// The record at exactly this offset, committed or not.

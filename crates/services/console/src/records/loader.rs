@@ -4,7 +4,9 @@
 //! position. The window doubles where compaction left it empty, and halves where it has far more
 //! than a chunk.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
+
+use headwater_times::TimeLookup;
 
 use super::chunk::{Chunk, Source};
 use crate::api::Direction;
@@ -16,11 +18,23 @@ const FIRST_FETCH_BYTES: usize = 64 << 10;
 const FIRST_WINDOW: i64 = 64;
 const GROWTH: usize = 4;
 
+impl From<Direction> for headwater_times::Direction {
+    fn from(direction: Direction) -> Self {
+        match direction {
+            Direction::Forward => Self::Forward,
+            Direction::Backward => Self::Backward,
+        }
+    }
+}
+
 pub(super) struct Loader {
     source: Source,
     direction: Direction,
     /// The range of the partition's offsets that the scan has not fetched yet.
     unread: Range<i64>,
+    /// With a time range, the offsets beyond `unread`, of which the leader has yet to name those
+    /// that need to be read.
+    rest: Option<TimeLookup>,
     /// The memory limit for one chunk of loaded records. A single larger record may exceed it.
     max_bytes: usize,
     fetch_bytes: usize,
@@ -32,13 +46,16 @@ impl Loader {
     pub(super) fn new(
         source: Source,
         direction: Direction,
-        unread: Range<i64>,
+        offsets: Range<i64>,
+        times: Option<RangeInclusive<i64>>,
         max_bytes: usize,
     ) -> Self {
+        let unread = if times.is_some() { 0..0 } else { offsets.clone() };
         Self {
             source,
             direction,
             unread,
+            rest: times.map(|times| TimeLookup { times, offsets, direction: direction.into() }),
             max_bytes,
             fetch_bytes: FIRST_FETCH_BYTES.min(max_bytes / 2),
             window: FIRST_WINDOW,
@@ -46,7 +63,17 @@ impl Loader {
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.unread.is_empty()
+        self.unread.is_empty() && self.rest.as_ref().is_none_or(|rest| rest.offsets.is_empty())
+    }
+
+    /// Moves on to the next offsets that can have a record of the time range.
+    async fn skip_other_times(&mut self) {
+        let Some(rest) = &mut self.rest else { return };
+        self.unread = self.source.next_in_times(rest.clone()).await;
+        match self.direction {
+            Direction::Forward => rest.offsets.start = self.unread.end,
+            Direction::Backward => rest.offsets.end = self.unread.start,
+        }
     }
 
     /// Fetches the partition's next chunk of records in the scan direction. The chunk is empty only
@@ -54,6 +81,10 @@ impl Loader {
     pub(super) async fn load(mut self) -> (Self, Result<Chunk>) {
         let mut chunk = Ok(Chunk::default());
         while !self.is_done() && chunk.as_ref().is_ok_and(|chunk| chunk.entries.is_empty()) {
+            if self.unread.is_empty() {
+                self.skip_other_times().await;
+                continue;
+            }
             chunk = match self.direction {
                 Direction::Forward => self.load_forward().await,
                 Direction::Backward => self.load_backward().await,

@@ -1,7 +1,7 @@
 //! Runs a console record search: merges the selected partitions' records by timestamp, keeping each
 //! partition's order, and applies the filter.
 
-use std::collections::{BinaryHeap, HashSet};
+use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use headwater_filter::{Data, Filter, Record};
 use headwater_serdes::Part;
+use headwater_times::Merge;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
@@ -60,6 +61,13 @@ impl Selection {
         }
     }
 
+    /// The timestamps of the records that the scan needs, if they have an end. A record from before
+    /// the time range can still replace the value of its key.
+    fn needed_times(&self) -> Option<std::ops::RangeInclusive<i64>> {
+        let first = if self.latest { i64::MIN } else { *self.times.start() };
+        (*self.times.end() < i64::MAX).then(|| first..=*self.times.end())
+    }
+
     pub(crate) fn is_search(&self) -> bool {
         !matches!(*self.filter, Filter::All)
             || self.latest
@@ -96,9 +104,8 @@ pub(crate) struct Scan<'a> {
     selection: Selection,
     decoder: &'a mut Decoder,
     readers: Vec<Reader>,
-    /// The merge heap: the partition readers that have a next record, ordered by that record's
-    /// rank.
-    heads: BinaryHeap<(i64, usize)>,
+    /// The partition readers that have a next record.
+    heads: Merge<usize>,
     keys: HashSet<u64>,
     hasher: RandomState,
     progress: Progress,
@@ -115,6 +122,7 @@ impl<'a> Scan<'a> {
         let chunk_bytes = (CHUNKS_BYTES / plan.partitions.len().max(1))
             .clamp(*CHUNK_BYTES.start(), *CHUNK_BYTES.end());
 
+        let times = selection.needed_times();
         let readers = plan.partitions.into_iter().map(|it| {
             let position = if selection.latest { it.bounds.end } else { it.position };
             let (bound, unread) = match direction {
@@ -122,7 +130,8 @@ impl<'a> Scan<'a> {
                 Direction::Forward => (it.bounds.end, position..it.bounds.end),
             };
             let partition = it.source.partition;
-            let loader = Some(Loader::new(it.source, direction, unread, chunk_bytes));
+            let loader =
+                Some(Loader::new(it.source, direction, unread, times.clone(), chunk_bytes));
             Reader {
                 partition,
                 position,
@@ -135,13 +144,13 @@ impl<'a> Scan<'a> {
         });
 
         let readers = readers.collect();
-        let (heads, keys, hasher, progress) = Default::default();
+        let (keys, hasher, progress) = Default::default();
         Self {
             direction,
             selection,
             decoder,
             readers,
-            heads,
+            heads: Merge::new(direction.into()),
             keys,
             hasher,
             progress,
@@ -162,7 +171,7 @@ impl<'a> Scan<'a> {
         let mut reported = Instant::now();
         let mut steps = 0_u64;
 
-        while let Some((_, index)) = self.heads.pop() {
+        while let Some(index) = self.heads.pop() {
             if self.progress.matched >= limits.rows as u64 {
                 return Ok(EndReason::Limit);
             }
@@ -279,18 +288,17 @@ impl<'a> Scan<'a> {
 
     fn enqueue(&mut self, index: usize, sink: Sink<'_>) -> ControlFlow<()> {
         let reader = &self.readers[index];
-        let rank = match self.direction {
-            Direction::Backward => {
-                reader.chunk.entries.back().map(|head| (head.is_marker, head.timestamp))
-            }
-            Direction::Forward => {
-                reader.chunk.entries.front().map(|head| (head.is_marker, !head.timestamp))
-            }
+        let head = match self.direction {
+            Direction::Backward => reader.chunk.entries.back(),
+            Direction::Forward => reader.chunk.entries.front(),
         };
-        let Some((is_marker, rank)) = rank else { return self.skip_to(index, reader.bound, sink) };
-        // Merge transaction markers immediately: they have the broker's timestamp, which is
-        // unrelated to those of adjacent records.
-        self.heads.push((if is_marker { i64::MAX } else { rank }, index));
+        match head {
+            None => return self.skip_to(index, reader.bound, sink),
+            // Merge transaction markers immediately: they have the broker's timestamp, which is
+            // unrelated to those of adjacent records.
+            Some(head) if head.is_marker => self.heads.push_first(index),
+            Some(head) => self.heads.push(index, head.timestamp),
+        }
         ControlFlow::Continue(())
     }
 

@@ -1,15 +1,23 @@
 //! Determines the offset range that a query reads in each partition.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
+use futures_util::{StreamExt as _, stream};
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_sql::{Bounds, Collection, CollectionKind};
+use headwater_topic_profile::end_of_times;
 
 use crate::catalog::State;
 use crate::failure::{BAD_STATEMENT, Failure, Result};
 use crate::server::Call;
+
+/// How long a query looks for the offsets at which its time range ends, and in how many partitions
+/// at once.
+const TIME_SEARCH: Duration = Duration::from_secs(2);
+const CONCURRENT_SEARCHES: usize = 16;
 
 /// An offset range of a partition; `end` is exclusive.
 #[derive(Clone, Debug)]
@@ -141,8 +149,7 @@ pub(crate) async fn skip_earlier_results(
     Ok(())
 }
 
-/// Narrows the offset ranges to those that can match a query's `bounds`. An upper time bound does
-/// not shorten a range, because record timestamps can be in any order.
+/// Narrows the offset ranges to those that can match a query's `bounds`.
 pub(crate) async fn narrowed(
     admin: &SharedAdmin,
     mut ranges: Vec<Range>,
@@ -170,5 +177,18 @@ pub(crate) async fn narrowed(
         range.start = range.start.max(*bounds.offset.start()).min(range.end);
         range.end = range.end.min(bounds.offset.end().saturating_add(1)).max(range.start);
     }
-    Ok(ranges)
+    if *bounds.time.end() == i64::MAX {
+        return Ok(ranges);
+    }
+
+    let (times, deadline) = (bounds.time.clone(), Instant::now() + TIME_SEARCH);
+    let shortened = admin.run(async move |admin| {
+        let shorten = async |range: Range| {
+            let (offsets, times) = (range.start..range.end, times.clone());
+            let end = end_of_times(admin, &range.partition, offsets, times, deadline).await;
+            Range { end, ..range }
+        };
+        stream::iter(ranges).map(shorten).buffered(CONCURRENT_SEARCHES).collect::<Vec<_>>().await
+    });
+    Ok(shortened.await?)
 }

@@ -344,7 +344,7 @@ impl Partition {
     /// KAFKA_STORAGE_ERROR if the log cannot be read. Also fails if the partition is offline or
     /// this node is not its leader.
     pub fn offset_for_timestamp(&self, timestamp_ms: i64) -> Result<TimestampMatch, ErrorCode> {
-        self.search_times(|search| search.offset_for_timestamp(timestamp_ms))
+        self.search_times(|search| self.verify_timed(search.offset_for_timestamp(timestamp_ms)?))
     }
 
     /// The first record that has the log's largest timestamp. May block on the disk.
@@ -352,15 +352,28 @@ impl Partition {
     /// # Errors
     /// As [`Partition::offset_for_timestamp`].
     pub fn max_timestamp(&self) -> Result<TimestampMatch, ErrorCode> {
-        self.search_times(TimeSearch::max_timestamp)
+        self.search_times(|search| self.verify_timed(search.max_timestamp()?))
+    }
+
+    /// As [`TimeSearch::next_in_times`]. May block on the disk.
+    ///
+    /// # Errors
+    /// As [`Partition::offset_for_timestamp`].
+    pub fn next_in_times(
+        &self,
+        times: &std::ops::RangeInclusive<i64>,
+        offsets: Range<Offset>,
+        is_backward: bool,
+    ) -> Result<Option<Range<Offset>>, ErrorCode> {
+        self.search_times(|search| search.next_in_times(times, offsets.clone(), is_backward))
     }
 
     /// Runs a timestamp lookup without the partition's lock, so that appends do not wait for its
     /// disk I/O.
-    fn search_times(
+    fn search_times<T>(
         &self,
-        find: impl Fn(&TimeSearch) -> Result<TimestampMatch, LogError>,
-    ) -> Result<TimestampMatch, ErrorCode> {
+        find: impl Fn(&TimeSearch) -> Result<T, LogError>,
+    ) -> Result<T, ErrorCode> {
         let mut inspected = false;
         for _ in 0..MAX_LOOKS {
             let directory = self.directory();
@@ -369,7 +382,7 @@ impl Partition {
                 state.check_leads(self)?;
                 state.log.plan_time_search()
             };
-            match find(&search).and_then(|found| self.verify_timed(found)) {
+            match find(&search) {
                 Ok(found) => return Ok(found),
                 // Retry if a segment was replaced, the log was moved, or its oldest records were
                 // deleted.

@@ -62,15 +62,13 @@ impl Reader<'_> {
                     let records = batch.records();
                     let records = records.filter(|it| offsets.binary_search(&it.offset()).is_ok());
                     for record in records.take(usize::try_from(self.left).unwrap_or(usize::MAX)) {
-                        self.write_line(&record, &mut lines.text).await?;
-                        lines.ends.push(lines.text.len());
-                        self.left -= 1;
+                        self.add_line(&record, &mut lines).await?;
                     }
                     self.deliver(&lines, &mut output).await?;
                 }
             }
 
-            match page.next.filter(|_| self.left > 0 && !output.is_closed()) {
+            match page.next.filter(|_| self.left > 0) {
                 Some(next) => page = store.read_batch(topic, &key, next).await?,
                 None => break,
             }

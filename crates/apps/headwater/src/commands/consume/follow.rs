@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_client::{Admin, Batch, Consumer, PartitionIndex, Runtime, TopicPartition};
 use headwater_runtime::Tick;
 
-use super::{ConsumeArguments, poll};
+use super::{ConsumeArguments, SILENCE, poll};
 use crate::failure::Failure;
 
 /// The interval between the lookups of the topic's partitions, and the timeout of each.
@@ -47,7 +47,7 @@ impl<'a> Follower<'a> {
                 self.next_lookup = self.runtime.now() + LOOKUP_INTERVAL;
             }
 
-            let batch = poll(self.consumer).await?;
+            let batch = poll(self.consumer, SILENCE).await?;
             if !batch.is_empty() {
                 return Ok(batch);
             }

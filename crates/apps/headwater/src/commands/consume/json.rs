@@ -45,12 +45,8 @@ pub async fn line(
             // message type and unknown fields.
             Some((json, bytes)) => {
                 let label = decoder.label(record, part, bytes).await;
-                format!(
-                    r#""{name}":{json},"{name}Base64":"{}","{name}Checksum":"{}"{}"#,
-                    STANDARD.encode(bytes),
-                    headwater_import::checksum(&json, bytes),
-                    label.map(|it| format!(r#","{name}Schema":"{it}""#)).unwrap_or_default()
-                )
+                let label = label.map(|it| format!(r#","{name}Schema":"{it}""#));
+                headwater_import::decoded_members(name, &json, bytes) + &label.unwrap_or_default()
             }
             None => member(name, bytes),
         });

@@ -1,6 +1,7 @@
 //! `headwater consume TOPIC…`: prints the existing committed records, and with `--follow` new ones
 //! too.
 
+mod backlog;
 mod by_key;
 mod decoder;
 mod follow;
@@ -28,6 +29,7 @@ use crate::remote::servers::{ServerOption, ask};
 use crate::remote::topic::{self, Offsets, Settings, TopicSettings, committed_offsets};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
+use backlog::{Backlog, Clients};
 pub use decoder::Decoder;
 use follow::Follower;
 use output::Output;
@@ -104,14 +106,12 @@ impl ConsumeArguments {
     }
 }
 
-/// The poll timeout. An empty poll does not mean the end of the topic: the broker may be throttling
+/// How long a poll waits for new records. Silence does not mean the end of the topic: the broker may be throttling
 /// the client, or downloading the records from tiered storage.
 const SILENCE: Duration = Duration::from_secs(1);
-/// The command fails after this many polls without progress.
-const MAX_SILENCES: u32 = 60;
-/// After this many polls without progress, `headwater consume` checks the cluster again for the
-/// cause.
-const SILENCES_PER_DIAGNOSIS: u32 = 5;
+/// The most lines and about the most bytes that are written at once.
+const MAX_LINES: usize = 500;
+const MAX_TEXT_BYTES: usize = 1 << 20;
 /// The factor by which `--tail` widens the offset range that it reads when it has found too few
 /// records.
 const TAIL_GROWTH: i64 = 16;
@@ -172,23 +172,23 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
 
         let isolation = isolation(arguments, &mut given);
         let ends = watch.run(end_offsets(&admin, arguments, isolation)).await?;
-        let stable_ends = ends.clone();
-        let mut starts =
-            watch.run(start_offsets(&admin, arguments, selection.since_ms, &ends)).await?;
+        let mut starts = watch.run(start_offsets(&admin, arguments, &selection, &ends)).await?;
 
         // Otherwise `--follow` would create a deleted topic again, with default settings.
         given.entry("allow.auto.create.topics".to_owned()).or_insert_with(|| "false".to_owned());
 
-        let consumer = Consumer::from_properties(&runtime, &given)?;
+        let mut settings = given.clone();
+        if !arguments.follow || arguments.selection.tail != Some(0) {
+            let has_times = selection.ending_times().is_some();
+            backlog::configure(&mut settings, ends.len(), has_times, arguments.follow);
+        }
+        let consumer = Consumer::from_properties(&runtime, &settings)?;
         let left = arguments.max_messages.unwrap_or(u64::MAX);
         let mut reader = Reader {
             arguments,
-            admin: &admin,
-            consumer: &consumer,
-            watch: &watch,
+            clients: Clients { admin: &admin, consumer: &consumer, watch: &watch },
             decoder,
             selection,
-            open: Offsets::new(),
             left,
             tombstones: 0,
             settings: watch.run(exported_settings(&admin, arguments)).await?,
@@ -208,15 +208,14 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             starts = reader.find_tails(count, starts, &ends).await?;
         }
 
-        reader.start(&starts, ends)?;
-        reader
-            .run(arguments.follow.then(|| Follower::new(&runtime, &consumer, &admin, arguments)))
-            .await?;
+        let follower =
+            arguments.follow.then(|| Follower::new(&runtime, &consumer, &admin, arguments));
+        reader.run(&starts, &ends, follower).await?;
 
         // A group reads the rest later. A failure of this check does not affect the output.
         let has_read_all = reader.left > 0 && !arguments.follow && arguments.group.is_none();
         if has_read_all && isolation == IsolationLevel::ReadCommitted {
-            warn_of_hidden_records(&runtime, &given, &admin, &topics, &stable_ends).await;
+            warn_of_hidden_records(&runtime, &given, &admin, &topics, &ends).await;
         }
 
         consumer.close().await?;
@@ -263,13 +262,9 @@ async fn exported_settings(
 
 struct Reader<'a> {
     arguments: &'a ConsumeArguments,
-    admin: &'a Admin,
-    consumer: &'a Consumer,
-    watch: &'a Watch,
+    clients: Clients<'a>,
     decoder: Decoder,
     selection: Selection,
-    /// The end offsets that have not been reached yet.
-    open: Offsets,
     /// How many more records may be shown.
     left: u64,
     /// The number of null values that were shown as empty text.
@@ -280,17 +275,9 @@ struct Reader<'a> {
     settings: Option<Settings>,
 }
 
-impl Reader<'_> {
-    /// Assigns the partitions of `ends`, and seeks each to its offset in `starts`, or else to its
-    /// beginning.
-    fn start(&mut self, starts: &Offsets, ends: Offsets) -> Result<(), Failure> {
-        let partitions: Vec<TopicPartition> = ends.keys().cloned().collect();
-        self.consumer.assign(partitions.clone());
-        self.consumer.seek_to_beginning(&partitions)?;
-        starts.iter().try_for_each(|(partition, offset)| self.consumer.seek(partition, *offset))?;
-        self.open = ends;
-        self.open.retain(|partition, end| *end > starts.get(partition).copied().unwrap_or(0));
-        Ok(())
+impl<'a> Reader<'a> {
+    async fn backlog(&self, starts: &Offsets, ends: &Offsets) -> Result<Backlog<'a>, Failure> {
+        Backlog::open(self.clients, starts, ends, self.selection.ending_times()).await
     }
 
     /// The offset at which the last `count` selected records of each partition begin, not below its
@@ -310,8 +297,9 @@ impl Reader<'_> {
                 .iter()
                 .map(|(it, floor)| (it.clone(), (ends[it] - window).max(*floor)))
                 .collect();
-            self.start(&starts, floors.keys().map(|it| (it.clone(), ends[it])).collect())?;
-            let last = self.last_offsets(count as usize).await?;
+            let open_ends = floors.keys().map(|it| (it.clone(), ends[it])).collect();
+            let backlog = self.backlog(&starts, &open_ends).await?;
+            let last = self.last_offsets(backlog, count as usize).await?;
             floors.retain(|it, floor| {
                 starts[it] > *floor
                     && last.get(it).is_none_or(|offsets| offsets.len() < count as usize)
@@ -325,50 +313,77 @@ impl Reader<'_> {
     /// partition that has any.
     async fn last_offsets(
         &mut self,
+        mut backlog: Backlog<'_>,
         count: usize,
     ) -> Result<BTreeMap<TopicPartition, VecDeque<i64>>, Failure> {
+        backlog.is_ordered = false;
+
         let mut last = BTreeMap::<_, VecDeque<_>>::new();
-        while !self.open.is_empty()
-            && let Some(batch) = self.next_batch().await?
-        {
-            for record in batch.records() {
-                let place = record.place();
-                let Some(&end) = self.open.get(&place) else { continue };
-                if record.offset() + 1 >= end {
-                    self.open.remove(&place);
-                }
-                if record.offset() < end && self.selection.contains(&record).await? {
-                    let offsets = last.entry(place).or_default();
-                    offsets.push_back(record.offset());
-                    offsets.drain(..offsets.len().saturating_sub(count));
-                }
+        while backlog.fill(Some(&mut self.selection)).await? {
+            while let Some(record) = backlog.pop()? {
+                let offsets = last.entry(record.record().place()).or_default();
+                offsets.push_back(record.offset());
+                offsets.drain(..offsets.len().saturating_sub(count));
             }
         }
         Ok(last)
     }
 
-    async fn run(&mut self, mut follower: Option<Follower<'_>>) -> Result<(), Failure> {
+    async fn run(
+        &mut self,
+        starts: &Offsets,
+        ends: &Offsets,
+        follower: Option<Follower<'_>>,
+    ) -> Result<(), Failure> {
         let mut output = Output::new(io::stdout(), self.arguments.group.is_some());
+        let mut backlog = self.backlog(starts, ends).await?;
+        backlog.outlasts_outages = follower.is_some();
 
-        while self.left > 0 && (self.arguments.follow || !self.open.is_empty()) {
-            let batch = match &mut follower {
-                Some(follower) => Some(follower.next_batch().await?),
-                None => self.next_batch().await?,
-            };
-            let Some(batch) = batch else { break };
-
-            if let Some(count) = follower.as_ref().and_then(Follower::grown_to) {
-                self.partition_count = Some(count);
+        // A key's records are selected before the merge, so that the timestamps of other keys do
+        // not affect their order. Any other search shows its first results sooner.
+        let is_of_key = self.selection.is_of_key();
+        while self.left > 0 && backlog.fill(is_of_key.then_some(&mut self.selection)).await? {
+            let mut lines = Lines::default();
+            while self.left > 0
+                && lines.ends.len() < MAX_LINES
+                && lines.text.len() < MAX_TEXT_BYTES
+                && let Some(shared) = backlog.pop()?
+            {
+                let record = shared.record();
+                if is_of_key || self.selection.contains(&record).await? {
+                    self.add_line(&record, &mut lines).await?;
+                }
             }
-
-            let lines = self.format(&batch).await?;
             self.deliver(&lines, &mut output).await?;
-            if output.is_closed() {
-                self.left = 0;
-            }
         }
 
+        if let Some(follower) = follower {
+            self.follow(follower, &mut output).await?;
+        }
         self.warn_of_omissions();
+        Ok(())
+    }
+
+    /// Shows the records after the backlog as they arrive.
+    async fn follow(
+        &mut self,
+        mut follower: Follower<'_>,
+        output: &mut Output<io::Stdout>,
+    ) -> Result<(), Failure> {
+        self.clients.consumer.resume(&[])?;
+
+        while self.left > 0 {
+            let batch = follower.next_batch().await?;
+            self.partition_count = follower.grown_to().or(self.partition_count);
+
+            let mut lines = Lines::default();
+            for record in batch.records() {
+                if self.left > 0 && self.selection.contains(&record).await? {
+                    self.add_line(&record, &mut lines).await?;
+                }
+            }
+            self.deliver(&lines, output).await?;
+        }
         Ok(())
     }
 
@@ -388,7 +403,11 @@ impl Reader<'_> {
     }
 
     /// Writes the lines, and with `--group` commits those that have arrived.
-    async fn deliver(&self, lines: &Lines, output: &mut Output<io::Stdout>) -> Result<(), Failure> {
+    async fn deliver(
+        &mut self,
+        lines: &Lines,
+        output: &mut Output<io::Stdout>,
+    ) -> Result<(), Failure> {
         let mut first = 0;
 
         while first < lines.ends.len() && !output.is_closed() {
@@ -400,83 +419,29 @@ impl Reader<'_> {
             if let Some(group) = self.arguments.group.as_ref().filter(|_| arrived > 0) {
                 let mut offsets = Offsets::new();
                 offsets.extend(lines.next_offsets[first..first + arrived].iter().cloned());
-                self.watch.run(commit(self.admin, group, offsets)).await?;
+                self.clients.watch.run(commit(self.clients.admin, group, offsets)).await?;
             }
             first = next;
+        }
+
+        if output.is_closed() {
+            self.left = 0;
         }
         Ok(())
     }
 
-    /// The next records, or `None` at the end of the topic.
-    async fn next_batch(&self) -> Result<Option<Batch>, Failure> {
-        let mut silences = 0;
-        let mut earlier_positions = None;
-
-        loop {
-            let batch = poll(self.consumer).await?;
-            if !batch.is_empty() {
-                return Ok(Some(batch));
-            }
-
-            // Compare the positions with the end offsets, because markers and aborted records may
-            // follow the last visible record.
-            let positions = self.consumer.positions();
-            let unfinished = self.open.iter().find(|(partition, end)| {
-                self.consumer.lag(partition) != Some(0)
-                    && positions.get(*partition).is_none_or(|it| it.offset < **end)
-            });
-            let Some((partition, end)) = unfinished else { return Ok(None) };
-
-            silences =
-                if earlier_positions.as_ref() == Some(&positions) { silences + 1 } else { 1 };
-            earlier_positions = Some(positions);
-            if silences == MAX_SILENCES {
-                return Err(Failure(format!(
-                    "{partition}: the broker does not respond with the records before offset \
-                     {end}. `headwater status` may show why."
-                )));
-            }
-
-            if silences % SILENCES_PER_DIAGNOSIS == 0 {
-                self.watch.check().await?;
-            }
-            if silences == 2 * SILENCES_PER_DIAGNOSIS {
-                eprintln!("Still waiting for records of {partition}.");
-            }
+    async fn add_line(
+        &mut self,
+        record: &ConsumedRecord<'_>,
+        lines: &mut Lines,
+    ) -> Result<(), Failure> {
+        self.write_line(record, &mut lines.text).await?;
+        lines.ends.push(lines.text.len());
+        if self.arguments.group.is_some() {
+            lines.next_offsets.push((record.place(), record.offset() + 1));
         }
-    }
-
-    async fn format(&mut self, batch: &Batch) -> Result<Lines, Failure> {
-        let mut lines = Lines::default();
-        let mut next_offsets = Offsets::new();
-        for record in batch.records() {
-            if self.left == 0 {
-                break;
-            }
-
-            // Records that arrive after the start are shown only with --follow.
-            let place = record.place();
-            let is_new = self.open.get(&place).is_none_or(|end| record.offset() >= *end);
-            if is_new && !self.arguments.follow {
-                self.open.remove(&place);
-                continue;
-            }
-
-            next_offsets.insert(place, record.offset() + 1);
-            if !self.selection.contains(&record).await? {
-                continue;
-            }
-
-            self.write_line(&record, &mut lines.text).await?;
-            lines.ends.push(lines.text.len());
-            if self.arguments.group.is_some() {
-                lines.next_offsets.push((record.place(), record.offset() + 1));
-            }
-            self.left -= 1;
-        }
-        self.open
-            .retain(|partition, end| next_offsets.get(partition).is_none_or(|next| next < end));
-        Ok(lines)
+        self.left -= 1;
+        Ok(())
     }
 
     async fn write_line(
@@ -548,9 +513,9 @@ async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Fail
 }
 
 /// Polls once. After lost records or a recreated topic, it warns and reads on.
-async fn poll(consumer: &Consumer) -> Result<Batch, Failure> {
+async fn poll(consumer: &Consumer, timeout: Duration) -> Result<Batch, Failure> {
     loop {
-        let error = match consumer.poll(SILENCE).await {
+        let error = match consumer.poll(timeout).await {
             Ok(batch) => return Ok(batch),
             Err(error) => error,
         };
@@ -582,7 +547,7 @@ fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationL
 async fn start_offsets(
     admin: &Admin,
     arguments: &ConsumeArguments,
-    since_ms: Option<i64>,
+    selection: &Selection,
     ends: &Offsets,
 ) -> Result<Offsets, Failure> {
     if let Some(group) = &arguments.group {
@@ -592,7 +557,8 @@ async fn start_offsets(
     }
 
     let SelectionArguments { offset, tail, .. } = arguments.selection;
-    if offset.is_none() && tail.is_none() && since_ms.is_none() {
+    let Selection { since_ms, until_ms, .. } = *selection;
+    if offset.or(since_ms).or(until_ms).is_none() && tail.is_none() {
         return Ok(Offsets::new());
     }
 

@@ -1,5 +1,7 @@
 //! `consume`: where reading starts, and which records are shown.
 
+use std::ops::RangeInclusive;
+
 use headwater_base::key_versions;
 use headwater_client::ConsumedRecord;
 use headwater_filter::{Data, Filter, Record};
@@ -58,7 +60,7 @@ const TYPE_CHECKS: u32 = 100;
 
 pub struct Selection {
     pub since_ms: Option<i64>,
-    until_ms: Option<i64>,
+    pub until_ms: Option<i64>,
     pub key: Option<Vec<u8>>,
     pub from_version: u64,
     filter: Filter,
@@ -105,6 +107,15 @@ impl Selection {
                 fields.escape_debug().to_string()
             );
         }
+    }
+
+    /// The selected timestamps, if they have an end.
+    pub fn ending_times(&self) -> Option<RangeInclusive<i64>> {
+        Some(self.since_ms.unwrap_or(i64::MIN)..=self.until_ms?.saturating_sub(1))
+    }
+
+    pub fn is_of_key(&self) -> bool {
+        self.key.is_some() || matches!(self.filter, Filter::Key(_))
     }
 
     /// Whether a record with the selected key and version can still be left out.

@@ -29,6 +29,11 @@ impl Exposition {
         self.samples.keys().filter(|(known, _)| known == name).count()
     }
 
+    /// The sum over all labels of a metric.
+    pub fn sum(&self, name: &str) -> f64 {
+        self.samples.iter().filter(|((known, _), _)| known == name).map(|(_, value)| value).sum()
+    }
+
     pub fn names(&self) -> BTreeSet<&str> {
         self.samples.keys().map(|(name, _)| name.as_str()).collect()
     }

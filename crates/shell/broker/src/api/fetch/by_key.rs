@@ -69,7 +69,7 @@ pub(super) fn handle(request: &Request<'_>, message: &FetchRequest) -> Reply {
     })
 }
 
-fn find(
+pub(super) fn find(
     request: &Request<'_>,
     topic: &FetchTopic,
     wanted: &FetchPartition,

@@ -12,11 +12,13 @@
 //! at the end of a partition with records that only await a sync requests that sync and allows it
 //! at least [`SYNC_WAIT`], even if `max_wait_ms` is 0.
 //!
-//! Extension: a special isolation level reads the records of one key (`by_key.rs`).
+//! Extensions: a special isolation level reads the records of one key (`by_key.rs`), and a special
+//! rack asks for the offsets of a time range (`by_time.rs`).
 
 mod answer;
 mod aside;
 mod by_key;
+mod by_time;
 mod fillers;
 mod idle;
 mod read;
@@ -76,6 +78,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: FetchRequest = request.decode(body)?;
     if message.isolation_level == READ_ISOLATION {
         return Ok(by_key::handle(request, &message));
+    }
+    if let Some(lookup) = headwater_times::TimeLookup::of_request(&message) {
+        return Ok(by_time::handle(request, &message, lookup));
     }
     if !(0..=1).contains(&message.isolation_level) {
         return Ok(request.answerer.now(&unknown_isolation(request.version, message)));
