@@ -1,8 +1,8 @@
-"""The cost of history queries beside DuckDB, of a table above the memory limit, of a large Top-N, and of idle persistent queries.
+"""The cost of a table above the memory limit, of a large Top-N, and of idle persistent queries.
 
     cargo build --release -p headwater && bench/run sql costs
 
-CPU times are those of the SQL server, without the broker. DuckDB reads the same JSON from a file, on one thread. Nothing here is a test.
+CPU times are those of the SQL server, without the broker. Nothing here is a test.
 """
 import argparse
 import contextlib
@@ -10,7 +10,6 @@ import json
 import os
 import re
 import signal
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -19,7 +18,6 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
-import duckdb
 from harness.broker import Broker
 from harness.paths import HEADWATER
 from harness.results import eventually, must
@@ -27,11 +25,6 @@ from harness.services import Services
 
 PARTITIONS = 6
 MEMORY_LIMIT = 256 << 20
-HISTORY_RUNS = 5
-HISTORY_QUERIES = {
-    "GROUP BY with COUNT and SUM, 100 groups": "SELECT page, COUNT(*) n, SUM(amount) total FROM orders GROUP BY page ORDER BY page",
-    "COUNT with a filter": "SELECT COUNT(*) n FROM orders WHERE amount = 5",
-}
 IDLE_QUERIES = [
     "CREATE STREAM {} AS SELECT * FROM quiet WHERE v > 0;",
     "CREATE TABLE {} AS SELECT page, COUNT(*) n FROM quiet GROUP BY page;",
@@ -83,31 +76,6 @@ def load(broker: Broker, file: Path, lines: Iterable[str], *flags: str) -> None:
     with file.open("w") as output:
         output.writelines(lines)
     subprocess.run(["kcat", "-b", broker.bootstrap, "-P", "-t", file.stem, *flags, "-l", file], check=True)
-
-
-def history(broker: Broker, work: Path, scale: float) -> None:
-    count = int(3_000_000 * scale)
-    load(broker, work / "orders.json", orders(count))
-    oracle = duckdb.connect(config={"threads": 1})
-    oracle.execute(f"CREATE VIEW orders AS SELECT * FROM read_json('{work}/orders.json')")
-
-    print(f"Medians of {HISTORY_RUNS} alternating runs. DuckDB {duckdb.__version__} reads the same JSON from a file, on one thread.\n\n"
-          f"| Query over {count:,} JSON records | SQL server, CPU s | DuckDB, CPU s | Ratio | Results |\n| --- | ---: | ---: | ---: | --- |")
-    with running_server(broker, work, "history") as server:
-        for name, query in HISTORY_QUERIES.items():
-            own_times, oracle_times = [], []
-            is_equal = True
-            for _ in range(HISTORY_RUNS):
-                rows, cpu_s, _ = server.measure(query)
-                own_times.append(cpu_s)
-
-                began = time.process_time()
-                expected = oracle.execute(query).fetchall()
-                oracle_times.append(time.process_time() - began)
-                is_equal &= rows == expected
-
-            own_s, oracle_s = statistics.median(own_times), statistics.median(oracle_times)
-            print(f"| {name} | {own_s:.2f} | {oracle_s:.2f} | {own_s / oracle_s:.2f} | {'equal' if is_equal else 'DIFFERENT'} |")
 
 
 def table(broker: Broker, work: Path, scale: float) -> None:
@@ -171,7 +139,7 @@ def idle(broker: Broker, work: Path, scale: float) -> None:
 
 
 def main() -> None:
-    parts = {"history": history, "table": table, "top": top, "idle": idle}
+    parts = {"table": table, "top": top, "idle": idle}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--scale", type=float, default=1, help="multiplies the records, the table's memory limit and the idle queries (1)")
     parser.add_argument("--only", default=".*", metavar="REGEX", help=f"only these of: {', '.join(parts)}")
