@@ -1,6 +1,7 @@
 //! Parses the Prometheus text from a node's metrics endpoint.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 /// The labels and value of one metric sample.
 type Sample = (BTreeMap<String, String>, f64);
@@ -8,7 +9,15 @@ type Sample = (BTreeMap<String, String>, f64);
 /// All scraped metric samples, by metric name.
 #[derive(Debug, Default)]
 pub struct Samples {
-    by_name: BTreeMap<String, Vec<Sample>>,
+    by_name: BTreeMap<String, Metric>,
+}
+
+/// A metric's lines, which are parsed at their first use. Most lines describe single partitions,
+/// and no reader needs them all.
+#[derive(Debug, Default)]
+struct Metric {
+    lines: String,
+    samples: OnceLock<Vec<Sample>>,
 }
 
 impl Samples {
@@ -16,16 +25,21 @@ impl Samples {
     pub fn parse(text: &str) -> Self {
         let mut samples = Self::default();
         for line in text.lines().filter(|line| !line.starts_with('#')) {
-            if let Some((name, labels, value)) = sample(line) {
-                samples.by_name.entry(name.to_owned()).or_default().push((labels, value));
-            }
+            let Some(end) = line.bytes().position(|it| it == b'{' || it == b' ') else { continue };
+            let (name, rest) = line.split_at(end);
+            let metric = match samples.by_name.get_mut(name) {
+                Some(metric) => metric,
+                None => samples.by_name.entry(name.to_owned()).or_default(),
+            };
+            metric.lines.extend([rest, "\n"]);
         }
         samples
     }
 
     /// All samples of the named metric.
     pub fn of(&self, name: &str) -> &[Sample] {
-        self.by_name.get(name).map_or(&[], Vec::as_slice)
+        let Some(metric) = self.by_name.get(name) else { return &[] };
+        metric.samples.get_or_init(|| metric.lines.lines().filter_map(sample).collect())
     }
 
     /// The value of the first sample that has at least these labels.
@@ -54,8 +68,8 @@ impl Samples {
     }
 }
 
-fn sample(line: &str) -> Option<(&str, BTreeMap<String, String>, f64)> {
-    let (name, mut rest) = line.split_at(line.find(['{', ' '])?);
+/// Parses what follows the metric's name in a line.
+fn sample(mut rest: &str) -> Option<Sample> {
     let mut labels = BTreeMap::new();
     if let Some(inside) = rest.strip_prefix('{') {
         rest = inside;
@@ -69,7 +83,7 @@ fn sample(line: &str) -> Option<(&str, BTreeMap<String, String>, f64)> {
         }
         rest = rest.strip_prefix('}')?;
     }
-    Some((name, labels, rest.trim().parse().ok()?))
+    Some((labels, rest.trim().parse().ok()?))
 }
 
 fn quoted(text: &str) -> Option<(String, &str)> {
@@ -106,5 +120,14 @@ mod tests {
             samples.get("b", &[]).is_some_and(f64::is_nan)
                 && samples.plain("c") == Some(f64::INFINITY)
         );
+    }
+
+    #[test]
+    fn only_the_metrics_that_are_read_are_parsed() {
+        let samples = Samples::parse("a{x=\"1\"} 1\nb 2\na{x=\"2\"} 3\nc\n");
+        assert_eq!(samples.sum("a"), 4.0);
+
+        let parsed = samples.by_name.iter().filter(|(_, it)| it.samples.get().is_some());
+        assert_eq!(Vec::from_iter(parsed.map(|(name, _)| name)), ["a"]);
     }
 }
