@@ -58,7 +58,7 @@ fn line(members: &str) -> String {
 /// Imports `members` in a second line, because the first always takes the long way.
 fn import(members: &str, value_schema: Option<RegisteredSchema>) -> String {
     let options = Options { format: Some(Format::Export), value_schema, ..Options::default() };
-    let file = format!("{}\n{}\n", line(r#""value":null"#), line(members));
+    let file = format!("{}\n{}\n", line(&decoded_members("value", JSON, BYTES)), line(members));
     read(options, file)[1..].join("|")
 }
 
