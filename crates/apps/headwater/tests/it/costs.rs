@@ -33,6 +33,22 @@ fn requests(metrics: SocketAddr) -> f64 {
     scrape(metrics).sum("kafka_network_requestmetrics_requests_total")
 }
 
+fn sent_bytes(metrics: SocketAddr) -> f64 {
+    scrape(metrics).get("kafka_server_brokertopicmetrics_bytesout_total", &[("topic", "t")])
+}
+
+/// Writes 100 hours to two partitions. Each has 10 MB, and in its middle a record of the second hour.
+fn write_hours(client: &mut Client) {
+    client.create_topic("t", 2, &[("retention.ms", "-1"), ("segment.bytes", "4000000")]);
+
+    let record = |hour: i64, name: &str| (START_MS + hour * HOUR_MS, "k", format!("{name:1000}"));
+    for hour in 0..100 {
+        let mut records = vec![record(hour, &hour.to_string()); 100];
+        records.splice(50..50, (hour == 50).then(|| record(1, "late")));
+        (0..2).for_each(|partition| append(client, partition, &records));
+    }
+}
+
 #[test]
 fn a_keys_history_is_in_order_across_partitions() {
     let folder = TestDir::new();
@@ -70,28 +86,53 @@ fn a_keys_history_is_in_order_across_partitions() {
 fn a_time_range_fetches_little_else_and_finds_late_records() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
-    let (metrics, mut client) = (node.metrics(&folder), node.client());
-    client.create_topic("t", 2, &[("retention.ms", "-1"), ("segment.bytes", "4000000")]);
+    let metrics = node.metrics(&folder);
+    write_hours(&mut node.client());
 
-    // Each partition has 10 MB, and in its middle a record of the second hour.
-    let record = |hour: i64, name: &str| (START_MS + hour * HOUR_MS, "k", format!("{name:1000}"));
-    for hour in 0..100 {
-        let mut records = vec![record(hour, &hour.to_string()); 100];
-        records.splice(50..50, (hour == 50).then(|| record(1, "late")));
-        (0..2).for_each(|partition| append(&mut client, partition, &records));
-    }
-
-    let sent = || scrape(metrics).find("kafka_server_brokertopicmetrics_bytesout_total", &[]);
     let range = "consume t --since 2020-01-01T01:00 --until 2020-01-01T02:00";
     let found = output(&node, range);
     let count = |name| found.lines().filter(|line| line.trim() == name).count();
     assert_eq!((count("1"), count("late"), found.lines().count()), (200, 2, 202));
-    assert!(sent().is_some_and(|bytes| bytes < 5e6), "{:?}", sent());
+    assert!(sent_bytes(metrics) < 5e6, "{}", sent_bytes(metrics));
 
     let last = output(&node, &format!("{range} --tail 1"));
     assert_eq!(Vec::from_iter(last.split_whitespace()), ["late", "late"]);
     assert_eq!(output(&node, "consume t --until 2020-01-01T01:00").lines().count(), 200);
     assert_eq!(output(&node, "consume t --until 2019-01-01T00:00"), "");
+}
+
+#[cfg(feature = "services")]
+#[test]
+fn the_console_and_sql_skip_other_times_too() {
+    let (folder, services) = (TestDir::new(), headwater_testkit::unused_address().to_string());
+    let mut command = crate::node::command(&folder, &[]);
+    command.args(["--services", &services]);
+    let node = Node::start_as(&folder, command);
+    let metrics = node.metrics(&folder);
+    write_hours(&mut node.client());
+
+    let (from, to) = (START_MS + HOUR_MS, START_MS + 2 * HOUR_MS);
+    for (options, rows) in [("start=oldest", 202), ("start=newest", 202), ("latest=true", 2)] {
+        let url = format!("http://{services}/api/topics/t/records?from={from}&to={to}&limit=999");
+        let before = sent_bytes(metrics);
+        let body =
+            headwater_testkit::http::request("GET", &format!("{url}&{options}"), &[], "").body;
+
+        let count = |text| body.matches(text).count();
+        assert_eq!((count(r#""type":"row""#), count(r#""text":"late"#)), (rows, 2), "{options}");
+        assert!(sent_bytes(metrics) - before < 5e6, "{options}");
+    }
+
+    let script = folder.path().join("count.sql");
+    let statements = format!(
+        "CREATE STREAM s (v STRING) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='KAFKA');
+         SELECT COUNT(*) FROM s WHERE ROWTIME >= {from} AND ROWTIME < {to};"
+    );
+    std::fs::write(&script, statements).unwrap();
+    let before = sent_bytes(metrics);
+    let line = format!("sql --url http://{services}/sql --format csv --file {}", script.display());
+    assert!(output(&node, &line).lines().any(|line| line == "202"));
+    assert!(sent_bytes(metrics) - before < 17e6, "{}", sent_bytes(metrics) - before);
 }
 
 #[test]
