@@ -4,6 +4,17 @@ use std::fmt;
 use std::ops::Range;
 
 use headwater_base::Offset;
+use headwater_records::BatchHeader;
+
+/// The timestamp of the empty batches that replace lost records. Without a timestamp, retention
+/// would measure the segment's age from the time of the repair.
+pub(crate) const LOSS_TIMESTAMP: i64 = 0;
+
+/// Whether a batch stands for records whose loss an operator has accepted.
+#[must_use]
+pub fn is_accepted_loss(header: &BatchHeader) -> bool {
+    header.record_count == 0 && header.max_timestamp == LOSS_TIMESTAMP && !header.has_producer_id()
+}
 
 /// A corrupt or missing range between two valid batches of a segment, which cannot be served.
 /// Damage is recorded only in memory. After a restart, a read or the background scrub finds

@@ -52,7 +52,7 @@ mod sweep;
 
 pub use aside::{AsideKind, SetAside};
 pub use config::LogConfig;
-pub use damage::Damage;
+pub use damage::{Damage, is_accepted_loss};
 pub use error::{LogError, ReadError};
 pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
@@ -61,7 +61,7 @@ pub use log::{
     Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment,
     Found, Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport,
     Removal, Repair, RepairError, Repaired, Salvage, SyncPlan, TimeSearch, Uncopied,
-    is_accepted_loss, recover_replaced_logs,
+    recover_replaced_logs,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

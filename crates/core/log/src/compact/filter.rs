@@ -20,7 +20,7 @@ use headwater_records::{
 
 use super::LastRecords;
 use super::offset_map::OffsetMap;
-use crate::log::is_accepted_loss;
+use crate::damage::is_accepted_loss;
 
 /// Maximum uncompressed size of one batch's records, in bytes.
 pub(super) const RECORDS_LIMIT: usize = 256 << 20;

@@ -7,20 +7,10 @@ use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchHeader, BatchOptions, empty_batch};
 
 use super::{AppendError, Log, OpenContext};
-use crate::damage::Damage;
+use crate::damage::{Damage, LOSS_TIMESTAMP};
 use crate::error::LogError;
 use crate::producer::entry::ProducerEntry;
 use crate::segment::expected::{Entry, Size};
-
-/// The timestamp of the empty batches that replace lost records. Without a timestamp, retention
-/// would measure the segment's age from the time of the repair.
-const LOSS_TIMESTAMP: i64 = 0;
-
-/// Whether a batch stands for records whose loss an operator has accepted.
-#[must_use]
-pub fn is_accepted_loss(header: &BatchHeader) -> bool {
-    header.record_count == 0 && header.max_timestamp == LOSS_TIMESTAMP && !header.has_producer_id()
-}
 
 impl Log {
     /// Records the offsets from the log end up to `end` as missing, so that they are not assigned

@@ -42,7 +42,6 @@ pub use append::{Append, AppendContext, AppendError, Appended};
 pub use duplicates::BatchSearch;
 pub use export::{ExportedSegment, Uncopied};
 pub use inspect::Inspection;
-pub use lost::is_accepted_loss;
 pub use open::{OpenContext, RecoveryReport};
 pub use read::{Found, LogSlice, ReadPlan};
 pub use removal::Removal;

@@ -14,10 +14,10 @@ use headwater_records::{BatchView, Scratch};
 use super::Segment;
 use super::scan::{HeaderScan, check_offsets};
 use super::timestamps::RECORDS_LIMIT;
+use crate::damage::is_accepted_loss;
 use crate::disk::ReadMode;
 use crate::error::LogError;
 use crate::lock::lock;
-use crate::log::is_accepted_loss;
 use crate::names::FileKind;
 
 /// A segment has a block for about this many bytes, up to about `MAX_BLOCKS`.
