@@ -3,6 +3,8 @@
 //! A source writes its cuts to a topic of their own, and so does each view that follows them. A
 //! record's value has the version (1 byte), the number (8), and for each topic its id (16) and its
 //! end offset (8). All numbers are big-endian.
+//!
+//! The record of a source also has a header for each [`CutGap`], which a reader may ignore.
 
 use std::collections::BTreeMap;
 
@@ -51,6 +53,35 @@ impl Cut {
     }
 }
 
+/// The subject of a gap that is open at a cut. The topics that it concerns may then have rows of no
+/// state of the database.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct CutGap {
+    /// As in Connect's status, such as `table`. An unknown type concerns all tables.
+    pub subject_type: String,
+    /// The name of the table, topic or resource.
+    pub subject: String,
+}
+
+impl CutGap {
+    /// The name of the header.
+    pub const HEADER: &str = "headwater.gap";
+
+    /// The header's value: the type, a colon and the name.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        format!("{}:{}", self.subject_type, self.subject).into_bytes()
+    }
+
+    /// Reads a header's value. A malformed one gets an unknown type, and so is not overlooked.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> CutGap {
+        let parts = std::str::from_utf8(bytes).ok().and_then(|text| text.split_once(':'));
+        let (subject_type, subject) = parts.unwrap_or_default();
+        CutGap { subject_type: subject_type.to_owned(), subject: subject.to_owned() }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use headwater_testkit::{Random, seeds};
@@ -66,6 +97,18 @@ mod tests {
         assert_eq!(cut.encode(), stored);
         assert_eq!(Cut::decode(stored), Some(cut));
         assert_eq!(Cut::decode(&[&[2], &stored[1..]].concat()), None);
+    }
+
+    #[test]
+    fn the_header_of_a_gap_is_stable() {
+        let (name, stored) = ("headwater.gap", b"table:public.a:b");
+        let gap = CutGap { subject_type: "table".to_owned(), subject: "public.a:b".to_owned() };
+
+        assert_eq!((CutGap::HEADER, &gap.encode()[..]), (name, &stored[..]));
+        assert_eq!(CutGap::decode(stored), gap);
+        for malformed in [&b""[..], b"table", b"table:\xff"] {
+            assert_eq!(CutGap::decode(malformed).subject_type, "");
+        }
     }
 
     #[test]

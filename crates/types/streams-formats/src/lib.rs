@@ -9,6 +9,6 @@ mod cut;
 mod offset_metadata;
 mod topics;
 
-pub use cut::{Cut, CutEnds};
+pub use cut::{Cut, CutEnds, CutGap};
 pub use offset_metadata::without_topic_ids;
 pub use topics::{is_internal_topic, is_repartition_topic};

@@ -3,12 +3,14 @@
 //!
 //! A commit gets a cut if its last record ends a transaction, and if the task has caught up once
 //! since its start. Before that, a snapshot can be incomplete, or newer than the streamed changes.
+//! A cut lists the gaps that are open after its last batch.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::Result;
-use headwater_connector_api::{Fields, SourceTask};
-use headwater_streams_formats::Cut;
+use headwater_connector_api::{Context, Fields, SourceTask};
+use headwater_streams_formats::{Cut, CutGap};
 
 use super::Attempt;
 use super::topic_ends::{EndListing, TopicEnds, UNKNOWN_ID};
@@ -69,28 +71,47 @@ impl CutWatch {
     }
 }
 
+/// A task reports a gap no later than in the poll that passes the loss, so call this after a poll.
+pub(super) fn open_gaps(context: &Context) -> BTreeSet<CutGap> {
+    let subjects = context.open_gaps().into_iter().map(|it| it.gap.subject);
+    subjects
+        .map(|it| CutGap { subject_type: it.type_name().to_owned(), subject: it.name().to_owned() })
+        .collect()
+}
+
 /// The next cut of a source task's producer.
 pub(super) struct NextCut {
     pub topic: String,
     ends: TopicEnds,
+    gaps: BTreeSet<CutGap>,
     number: u64,
     /// Whether the records so far end with a transaction of the database.
     is_whole: bool,
-    /// Whether the last cut lacks records or topics.
+    /// Whether the last cut lacks records or topics, or has other gaps.
     is_outdated: bool,
     written_at: Option<Instant>,
 }
 
 impl NextCut {
     pub(super) fn new(topic: String) -> Self {
-        let ends = TopicEnds::new();
-        Self { topic, ends, number: 0, is_whole: false, is_outdated: true, written_at: None }
+        let (ends, gaps) = Default::default();
+        Self { topic, ends, gaps, number: 0, is_whole: false, is_outdated: true, written_at: None }
     }
 
     /// Notes the next batch. One without records cannot begin a transaction.
     pub(super) fn note_batch(&mut self, has_records: bool, is_whole: bool) {
         self.is_whole = is_whole || (self.is_whole && !has_records);
         self.is_outdated |= has_records;
+    }
+
+    pub(super) fn note_gaps(&mut self, open: BTreeSet<CutGap>) {
+        self.is_outdated |= self.gaps != open;
+        self.gaps = open;
+    }
+
+    /// The values of the cut's headers.
+    pub(super) fn gaps(&self) -> Vec<Vec<u8>> {
+        self.gaps.iter().map(CutGap::encode).collect()
     }
 
     /// Notes end offsets that were listed before the next batch was queued.
@@ -159,5 +180,19 @@ mod tests {
         assert_eq!((next.is_due(), ends(&mut next)), (true, [([2; 16], 0)].into()));
         next.note_batch(true, false);
         assert!(!next.is_due());
+    }
+
+    #[test]
+    fn a_cut_is_due_when_a_gap_begins_or_ends() {
+        let mut next = NextCut::new("cuts".to_owned());
+        next.note_batch(false, true);
+        next.take();
+
+        for (open, is_due) in [(1, true), (1, false), (0, true), (0, false)] {
+            let headers = vec![b"table:t".to_vec(); open];
+            next.note_gaps(headers.iter().map(|it| CutGap::decode(it)).collect());
+            assert_eq!((next.is_due(), next.gaps()), (is_due, headers));
+            next.take();
+        }
     }
 }

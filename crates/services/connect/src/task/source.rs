@@ -13,7 +13,7 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
-use super::cuts::CutWatch;
+use super::cuts::{self, CutWatch};
 use super::expiry::Expiry;
 use super::foreign_records::ForeignRecords;
 use super::ownership::request_snapshots_of_returned_tables;
@@ -436,6 +436,7 @@ impl Running<'_, '_> {
             if let Some(watch) = &self.cut_watch {
                 // A connector has offsets confirmed also within a transaction.
                 batch.is_whole = watch.allows_cuts() && boundary == Boundary::Commit && !confirm;
+                batch.open_gaps = Some(cuts::open_gaps(&self.attempt.task.status.context));
             }
             failures = self.write(batch).await?;
         }

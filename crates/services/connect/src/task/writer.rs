@@ -5,20 +5,21 @@
 //! also has the offsets. Without, it is a flush, after which the task stores the offsets. Requests
 //! are pipelined within a commit.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::pin::Pin;
 use std::slice;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
-use headwater_client::producer::{RecordRef, Transaction, TransactionalProducer};
+use headwater_client::producer::{Header, RecordRef, Transaction, TransactionalProducer};
 use headwater_client::{
     Delivery, Error, ErrorCode, ErrorKind, Producer, RecordMetadata, Result, Runtime,
 };
 use headwater_connect_data::ConnectError;
 use headwater_connector_api::gaps::FinishedRepair;
 use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun, now_ms};
+use headwater_streams_formats::CutGap;
 use tokio::sync::{mpsc, oneshot};
 
 use super::cuts::NextCut;
@@ -65,6 +66,8 @@ pub(super) struct Batch {
     pub is_flush: bool,
     /// Whether the topics hold only whole transactions after this batch, so that a cut can follow.
     pub is_whole: bool,
+    /// The gaps that are open after this batch, if it is that of a poll and the source writes cuts.
+    pub open_gaps: Option<BTreeSet<CutGap>>,
     /// The end offsets of the topics, if they were listed just before this batch.
     pub listed_ends: Option<TopicEnds>,
     /// With this batch, the topics have all that the source had committed at this time.
@@ -435,10 +438,11 @@ impl Session<'_> {
         }
 
         assert!(self.deliveries.is_empty(), "a cut includes all records of its commit");
-        let value = cut.take();
+        let (value, gaps, key) = (cut.take(), cut.gaps(), CutGap::HEADER.as_bytes());
+        let headers = &Vec::from_iter(gaps.iter().map(|it| Header { key, value: Some(it) }));
         let (topic, partition, value) = (&*cut.topic, Some(0), Some(&value[..]));
-        let delivery =
-            self.enqueue_one(RecordRef { topic, partition, value, ..RecordRef::default() }).await?;
+        let record = RecordRef { topic, partition, value, headers, ..RecordRef::default() };
+        let delivery = self.enqueue_one(record).await?;
         if let Channel::Plain(producer) = &self.channel {
             producer.flush().await;
             delivery.await?;
@@ -525,6 +529,7 @@ impl ProducerLoop {
         }
         if let Some(cut) = &mut self.cut {
             cut.note_listed(listed);
+            batch.open_gaps.take().into_iter().for_each(|open| cut.note_gaps(open));
             cut.note_batch(!batch.encoded.records.is_empty(), batch.is_whole);
         }
     }
