@@ -202,10 +202,9 @@ impl Task {
                 let partitions = stream.take_streamed_partitions();
                 self.coverage.add_streamed_partitions(partitions, &self.session.context);
 
+                let columns = stream.take_streamed_columns();
+                self.coverage.check_streamed(columns, &mut self.session).await?;
                 let migrations = &mut self.coverage.migrations;
-                migrations
-                    .check_streamed(stream.take_streamed_columns(), &mut self.session)
-                    .await?;
                 let altered = migrations.take_altered();
                 if !altered.is_empty() {
                     stream.tables_altered(&altered, &mut self.session).await?;
@@ -213,7 +212,7 @@ impl Task {
                 }
 
                 let offset = offset.or_else(|| migrations.has_unstored().then(|| stream.offset()));
-                (offset, stream.is_in_transaction())
+                (offset, stream.is_in_transaction() || self.coverage.is_check_due())
             }
             Phase::Finished => {
                 sleep(POLL_WAIT).await;

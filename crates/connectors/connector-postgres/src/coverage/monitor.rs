@@ -14,7 +14,7 @@ use super::history::{Gap, History, MAX_STORED_TABLES};
 use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::{creation_warning, delivered, problems, stopped_tables};
 use crate::catalog::TableId;
-use crate::migrations::{Migrations, StreamedPartition, is_empty, writers};
+use crate::migrations::{Migrations, StreamedColumns, StreamedPartition, is_empty, writers};
 use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
@@ -54,6 +54,8 @@ pub struct Monitor {
     /// partitions, each with the name of the source offset field that stores it.
     texts: [(&'static str, Option<String>); 2],
     timer: Timer,
+    /// Whether rows of a table that has replaced another were streamed since the last check.
+    is_check_due: bool,
     pending: Option<Outcome>,
 }
 
@@ -70,6 +72,7 @@ impl Monitor {
             last_detachments: BTreeMap::new(),
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
             timer: Timer::new(settings.config.status_interval),
+            is_check_due: false,
             pending: None,
         }
     }
@@ -98,15 +101,37 @@ impl Monitor {
         self.migrations.check_all(&setup, &delivered(&setup), session).await
     }
 
-    /// Checks the PostgreSQL publication if the check interval has passed and no streamed
-    /// transaction is open. Returns the pending result of a check, if any.
+    /// See [`Migrations::check_streamed`].
+    pub async fn check_streamed(
+        &mut self,
+        streamed: Vec<StreamedColumns>,
+        session: &mut Session,
+    ) -> Result<()> {
+        let known = self.migrations.successors.len();
+        self.migrations.check_streamed(streamed, session).await?;
+        self.is_check_due |= self.migrations.successors.len() > known;
+        Ok(())
+    }
+
+    /// Whether the streamed rows have a gap that only the next [`Self::poll`] reports.
+    pub fn is_check_due(&self) -> bool {
+        self.is_check_due
+    }
+
+    /// Checks the PostgreSQL publication if that is due and no streamed transaction is open. Returns
+    /// the pending result of a check, if any.
     pub async fn poll(
         &mut self,
         session: &mut Session,
         is_in_transaction: bool,
     ) -> Result<Option<Outcome>> {
-        if self.pending.is_none() && !is_in_transaction && self.timer.fires() {
+        let may_check = self.pending.is_none() && !is_in_transaction;
+        if may_check && (self.is_check_due || self.timer.fires()) {
             self.check(session, SetupPhase::Interval).await?;
+            // The transaction before a due check needs a batch with which it ends.
+            if std::mem::take(&mut self.is_check_due) {
+                self.pending.get_or_insert_default();
+            }
         }
         Ok(self.pending.take())
     }
