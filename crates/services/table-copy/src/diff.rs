@@ -44,6 +44,11 @@ pub struct Diff {
 }
 
 impl Snapshot {
+    /// The offset before which the state has all records.
+    pub fn end(&self) -> i64 {
+        self.end
+    }
+
     /// The state at an offset before this one's, unless a merge has removed rows of it. The topic's
     /// compaction may have done so before the copy read them, which only a digest shows.
     pub fn earlier(&self, end: i64) -> Option<Snapshot> {

@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_streams_formats::Cut;
+use headwater_streams_formats::{Cut, CutGap};
 
 /// How long a state stays readable after the next one has arrived.
 const KEEP_MS: i64 = 60_000;
@@ -40,6 +40,8 @@ pub struct State {
 pub struct Timeline {
     source_topic: String,
     feeds: BTreeMap<String, Feed>,
+    /// The first cut of the source after the last one with each gap; `None` while that is open.
+    gaps: BTreeMap<CutGap, Option<Arc<Cut>>>,
 }
 
 #[derive(Default)]
@@ -63,7 +65,7 @@ fn compare(view: &Cut, source: &Cut) -> Ordering {
 
 impl Timeline {
     pub fn new(source_topic: String) -> Timeline {
-        Timeline { source_topic, feeds: BTreeMap::new() }
+        Timeline { source_topic, feeds: BTreeMap::new(), gaps: BTreeMap::new() }
     }
 
     /// Adds the records of a cut topic that precede `position`.
@@ -76,6 +78,15 @@ impl Timeline {
         while feed.cuts.get(1).is_some_and(|next| next.arrived_at_ms < now_ms - KEEP_MS) {
             feed.cuts.pop_front();
         }
+    }
+
+    /// Notes the gaps that are open at the next cut of the source.
+    pub fn note_gaps(&mut self, cut: &Cut, open: impl IntoIterator<Item = CutGap>) {
+        let mut shared = None;
+        for after in self.gaps.values_mut().filter(|after| after.is_none()) {
+            *after = Some(Arc::clone(shared.get_or_insert_with(|| Arc::new(cut.clone()))));
+        }
+        self.gaps.extend(open.into_iter().map(|gap| (gap, None)));
     }
 
     pub fn retain(&mut self, is_wanted: impl Fn(&str) -> bool) {
@@ -101,6 +112,29 @@ impl Timeline {
     pub fn ends(&self, relation: Relation<'_>) -> impl DoubleEndedIterator<Item = i64> {
         let id = relation.topic_id;
         self.cuts(relation.cut_topic).iter().filter_map(move |it| it.cut.ends.get(&id).copied())
+    }
+
+    /// Those [ends](Self::ends) that follow all gaps for which `concerns` holds. The cut of a view
+    /// counts only once the source's cuts have reached it, because a missing one could have a gap.
+    pub fn ends_after_gaps(
+        &self,
+        relation: Relation<'_>,
+        concerns: impl Fn(&CutGap) -> bool,
+    ) -> impl DoubleEndedIterator<Item = i64> {
+        let gaps = self.gaps.iter().filter(|(gap, _)| concerns(gap));
+        let first_cuts = Vec::from_iter(gaps.map(|(_, after)| after.as_deref()));
+        let follows_gaps = move |cut: &Cut| {
+            first_cuts.iter().all(|first| first.is_some_and(|it| compare(cut, it).is_ge()))
+        };
+
+        let (id, is_view) = (relation.topic_id, relation.cut_topic.is_some());
+        let latest = self.cuts(None).back();
+        let is_reached =
+            move |cut: &Cut| !is_view || latest.is_some_and(|it| compare(&it.cut, cut).is_ge());
+
+        let cuts = self.cuts(relation.cut_topic).iter().map(|state| &*state.cut);
+        cuts.filter(move |cut| follows_gaps(cut) && is_reached(cut))
+            .filter_map(move |cut| cut.ends.get(&id).copied())
     }
 
     /// The last cut of a view at a state. It has several if it follows the clock.
@@ -202,6 +236,29 @@ mod tests {
         let third = timeline.states().nth(1).unwrap();
         let since = [BUSY, QUIET, OF_BUSY, OF_QUIET].map(|it| timeline.unchanged_since(it, third));
         assert_eq!(since, [2, 0, 2, 0]);
+    }
+
+    #[test]
+    fn no_state_is_used_before_the_end_of_a_gap_or_before_its_source_has_it() {
+        let mut timeline = timeline();
+        let cut = |end| Cut { number: 0, ends: [(BUSY.topic_id, end), (QUIET.topic_id, 5)].into() };
+        let ends = |timeline: &Timeline, relation, is_concerned| {
+            Vec::from_iter(timeline.ends_after_gaps(relation, |_| is_concerned))
+        };
+
+        add(&mut timeline, "of-busy", 3, [(BUSY, 40), (OF_BUSY, 4)]);
+        assert_eq!(ends(&timeline, OF_BUSY, true), [1, 2, 3]);
+
+        timeline.note_gaps(&cut(40), [CutGap::decode(b"table:busy")]);
+        timeline.add("source", vec![(4, cut(40))], 5, 4_000);
+        assert_eq!([BUSY, OF_BUSY].map(|it| ends(&timeline, it, true).len()), [0, 0]);
+        assert_eq!(ends(&timeline, OF_QUIET, false), [7]);
+
+        timeline.note_gaps(&cut(50), []);
+        timeline.add("source", vec![(5, cut(50))], 6, 5_000);
+        assert_eq!([BUSY, OF_BUSY].map(|it| ends(&timeline, it, true)), [vec![50], vec![]]);
+        add(&mut timeline, "of-busy", 4, [(BUSY, 50), (OF_BUSY, 5)]);
+        assert_eq!(ends(&timeline, OF_BUSY, true), [5]);
     }
 
     #[test]

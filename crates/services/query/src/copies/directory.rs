@@ -33,6 +33,11 @@ fn lock_instance(root: &Path) -> io::Result<(PathBuf, File)> {
     unreachable!("the numbers do not end")
 }
 
+/// The directory of one partition of the copy `name`.
+pub(super) fn of_partition(instance: &Path, name: &str, index: usize) -> PathBuf {
+    instance.join(if index == 0 { name.to_owned() } else { format!("{name}.{index}") })
+}
+
 pub(super) async fn open(server: &Arc<Server>) -> io::Result<&Path> {
     let open = async || {
         let root = server.context.state_directory().await?.join(NAME);
@@ -73,10 +78,12 @@ fn delete_abandoned(server: &Server, root: &Path) -> io::Result<()> {
             let is_old = |it: fs::Metadata| {
                 it.modified().is_ok_and(|at| at.elapsed().is_ok_and(|age| age > IDLE_TIMEOUT))
             };
+            let path = copy.path();
+            let name = path.file_stem().unwrap_or_default().to_string_lossy();
             if copy.metadata().is_ok_and(is_old)
-                && !lock(&server.copies.tables).contains_key(&*copy.file_name().to_string_lossy())
+                && !lock(&server.copies.tables).contains_key(&*name)
             {
-                fs::remove_dir_all(copy.path())?;
+                fs::remove_dir_all(&path)?;
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Keeps one copy equal to its topic.
+//! Keeps one copy equal to its topic. Each partition has its own files and its own offsets.
 
 use std::convert::Infallible;
 use std::path::Path;
@@ -6,14 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{Collection, RecordQueue, RowKeys, write_copied};
+use headwater_sql::{Collection, RowKeys, write_copied};
 use headwater_table_copy::{Changes, Error, Merged, Relation, TableCopy};
 use jiff::Timestamp;
 use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
 use tokio::time::{Instant, sleep};
 
-use super::history::{RecentEnds, first_recent_offset};
-use super::tail::Tail;
+use super::history::{RecentEnds, first_recent_offsets};
+use super::placement::Placement;
+use super::tail::{Fetched, Tail, partition_of};
 use super::{IDLE_TIMEOUT, Origin, directory, evict_one, name_of};
 use crate::catalog::State;
 use crate::engine::QueryHost;
@@ -21,7 +22,7 @@ use crate::failure::Failure;
 use crate::mutex::lock;
 use crate::server::Server;
 use crate::server::copies::{LocalCopy, Status};
-use crate::topics::offsets::{self, Range};
+use crate::topics::offsets;
 use crate::topics::topic_settings::TopicSettings;
 
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
@@ -74,8 +75,8 @@ pub(super) async fn run(
     };
 
     publish(&local, Status::Failed("it has been deleted. Try again".to_owned()));
-    if has_ended && let Some((directory, _)) = server.copies.directory.get() {
-        delete(&directory.join(&name));
+    if has_ended && let Some((instance, _)) = server.copies.directory.get() {
+        delete(instance, &name);
     }
     lock(&server.copies.tables).remove(&name);
     Ok(())
@@ -86,8 +87,10 @@ fn publish(local: &LocalCopy, status: Status) {
     local.cuts.changed.notify_waiters();
 }
 
-fn delete(directory: &Path) {
-    if let Err(error) = block_in_place(|| TableCopy::delete(directory)) {
+fn delete(instance: &Path, name: &str) {
+    let directories = (0..).map(|index| directory::of_partition(instance, name, index));
+    let mut stored = directories.take_while(|it| it.exists());
+    if let Err(error) = block_in_place(|| stored.try_for_each(|it| TableCopy::delete(&it))) {
         tracing::warn!(%error, "cannot delete an unused copy of a table");
     }
 }
@@ -127,8 +130,8 @@ async fn until_unneeded(server: &Arc<Server>, name: &str, local: &LocalCopy) {
 async fn keep_following(server: &Arc<Server>, name: &str, local: &LocalCopy) {
     let table = &local.table.name;
     loop {
-        let directory = match directory::open(server).await {
-            Ok(directory) => directory.join(name),
+        let instance = match directory::open(server).await {
+            Ok(instance) => instance,
             Err(error) => {
                 publish(local, Status::Failed(error.to_string()));
                 sleep(RETRY_INTERVAL).await;
@@ -136,15 +139,15 @@ async fn keep_following(server: &Arc<Server>, name: &str, local: &LocalCopy) {
             }
         };
 
-        let Err(interruption) = follow(server, name, local, &directory).await;
+        let Err(interruption) = follow(server, name, local, instance).await;
         let (status, pause) = match interruption {
             Interruption::Outdated(reason) => {
                 tracing::info!(table, reason, "building the local copy of a table again");
-                delete(&directory);
+                delete(instance, name);
                 (Status::Building, RETRY_INTERVAL / 10)
             }
             Interruption::Partitioned => {
-                delete(&directory);
+                delete(instance, name);
                 (Status::Partitioned, SPACE_RETRY_INTERVAL)
             }
             Interruption::Storage(Error::OverLimit(_) | Error::DiskFull(_))
@@ -154,7 +157,7 @@ async fn keep_following(server: &Arc<Server>, name: &str, local: &LocalCopy) {
             }
             Interruption::Storage(error) => {
                 tracing::warn!(table, %error, "cannot keep a local copy of a table");
-                delete(&directory);
+                delete(instance, name);
                 (Status::Failed(explain(&error)), SPACE_RETRY_INTERVAL)
             }
             Interruption::Other(failure) => {
@@ -179,12 +182,17 @@ pub(crate) fn explain(error: &Error) -> String {
 /// A topic's id and its offsets.
 struct Log {
     id: [u8; 16],
+    partitions: Vec<Extent>,
+    /// A time before the offsets were listed.
+    listed_at_ms: i64,
+}
+
+/// The offsets of one partition.
+struct Extent {
     first_offset: i64,
     /// The offset after the results of earlier queries.
     start: i64,
     stable_end: i64,
-    /// A time before the offsets were listed.
-    listed_at_ms: i64,
     /// Set if the relation has subscribers.
     first_recent_offset: Option<i64>,
 }
@@ -193,28 +201,32 @@ async fn describe(server: &Arc<Server>, local: &LocalCopy) -> Result<Log> {
     let (admin, table) = (server.context.clients().admin().map_err(Failure::from)?, &local.table);
     let listed_at_ms = Timestamp::now().as_millisecond();
     let state = server.catalog().await?.current();
-    let mut ranges = offsets::ranges(&admin, &table.topic).await?;
-    let [Range { start: first_offset, .. }] = ranges[..] else {
+    let whole = offsets::ranges(&admin, &table.topic).await?;
+    if whole.len() != 1 && !local.cuts.token.is_empty() {
         return Err(Interruption::Partitioned);
-    };
+    }
+    let mut ranges = whole.clone();
     offsets::skip_earlier_results(&admin, &state, table, &mut ranges).await?;
 
-    let range = &ranges[0];
     let id = admin.describe_topic(&table.topic).await.map_err(Failure::from)?.id.to_bytes();
-    let first_recent_offset = first_recent_offset(server, local, range, listed_at_ms).await?;
-    Ok(Log {
-        id,
-        first_offset,
+    let recent = first_recent_offsets(server, local, &ranges, listed_at_ms).await?;
+    let partitions = ranges.iter().enumerate().map(|(index, range)| Extent {
+        first_offset: whole[index].start,
         start: range.start,
         stable_end: range.end,
-        listed_at_ms,
-        first_recent_offset,
-    })
+        first_recent_offset: recent.as_ref().map(|offsets| offsets[index]),
+    });
+    Ok(Log { id, partitions: partitions.collect(), listed_at_ms })
 }
 
-fn changes(keys: &RowKeys, records: &RecordQueue) -> Result<Changes> {
+fn changes(keys: &RowKeys, placement: &mut Option<Placement>, it: &Fetched) -> Result<Changes> {
     let (mut changes, mut key, mut copied) = (Changes::default(), Vec::new(), Vec::new());
-    for record in records.iter().map(|record| record.to_input()) {
+    for record in it.records.iter().map(|record| record.to_input()) {
+        if let Some((placement, key)) = placement.as_mut().zip(record.key)
+            && !placement.add(it.partition, key)
+        {
+            return Err(Interruption::Partitioned);
+        }
         if !keys.write(&record, &mut key).map_err(Failure::from)? {
             changes.skip(record.offset);
             continue;
@@ -231,24 +243,43 @@ struct Follower<'a> {
     server: &'a Arc<Server>,
     name: &'a str,
     local: &'a LocalCopy,
-    copy: TableCopy,
+    parts: Vec<Part>,
     /// The topic as it was at the last check that the copy has not caught up with, or at the last.
     log: Log,
-    recent_ends: RecentEnds,
     tombstone_retention_ms: i64,
     is_ready: bool,
     /// The cut topic of a view, and the version of the catalog that has named it.
     cut_topic: (Option<String>, Option<u64>),
-    merge: Option<JoinHandle<std::result::Result<Merged, Error>>>,
     checked_at: Instant,
     flushed_at: Instant,
+}
+
+/// The copy of one partition.
+struct Part {
+    copy: TableCopy,
+    recent_ends: RecentEnds,
+    merge: Option<JoinHandle<std::result::Result<Merged, Error>>>,
+}
+
+impl Part {
+    async fn advance_merge(&mut self) -> Result<()> {
+        let now_ms = Timestamp::now().as_millisecond();
+        if let Some(merge) = self.merge.take_if(|merge| merge.is_finished()) {
+            let merged = merge.await.map_err(|_| Error::Closed)??;
+            block_in_place(|| self.copy.complete(merged, now_ms))?;
+        }
+        if self.merge.is_none() {
+            self.merge = self.copy.next_merge(now_ms).map(|it| spawn_blocking(|| it.run()));
+        }
+        Ok(())
+    }
 }
 
 async fn follow(
     server: &Arc<Server>,
     name: &str,
     local: &LocalCopy,
-    directory: &Path,
+    instance: &Path,
 ) -> Result<Infallible> {
     let table = &local.table;
     let log = describe(server, local).await?;
@@ -256,30 +287,38 @@ async fn follow(
         Some(settings) => settings.tombstone_retention_ms().unwrap_or(i64::MAX),
         None => DEFAULT_TOMBSTONE_RETENTION_MS,
     };
+    let mut placement =
+        Placement::of(&server.catalog().await?.current(), table, log.partitions.len());
     publish(local, Status::Building);
 
-    // A stored copy could have missed a deletion whose tombstone has been removed since.
-    let times = (log.listed_at_ms - tombstone_retention_ms / 2, log.listed_at_ms);
-    let identity = format!("{:x?} {} {}", log.id, log.start, RowKeys::identity(table));
-    let space = &server.copies.space;
-    let copy = block_in_place(|| TableCopy::open(directory, space, (&identity, log.start), times))?;
+    // A stored copy could have missed a deletion whose tombstone has been removed since. It also
+    // does not say how its keys were placed.
+    let min_current_ms = log.listed_at_ms - tombstone_retention_ms / 2;
+    let times = (if placement.is_some() { i64::MAX } else { min_current_ms }, log.listed_at_ms);
+    let (mut parts, mut starts) = (Vec::new(), Vec::new());
+    for (index, &Extent { start, stable_end, .. }) in log.partitions.iter().enumerate() {
+        let identity = format!("{:x?} {start} {}", log.id, RowKeys::identity(table));
+        let (path, space) = (directory::of_partition(instance, name, index), &server.copies.space);
+        let copy = block_in_place(|| TableCopy::open(&path, space, (&identity, start), times))?;
+
+        let mut recent_ends = RecentEnds::default();
+        recent_ends.add(server, log.listed_at_ms, stable_end);
+        starts.push((partition_of(&table.topic, index), copy.position()));
+        parts.push(Part { copy, recent_ends, merge: None });
+    }
 
     let host = QueryHost::new(server, "copy", server.context.own_authorization()).as_host();
     let keys = block_in_place(|| RowKeys::new(table, &host)).map_err(Failure::from)?;
-    let mut tail = Tail::open(server, &[(table.topic.clone(), copy.position())]).await?;
-    let mut recent_ends = RecentEnds::default();
-    recent_ends.add(server, log.listed_at_ms, log.stable_end);
+    let mut tail = Tail::open(server, &starts).await?;
     let mut follower = Follower {
         server,
         name,
         local,
-        copy,
+        parts,
         log,
-        recent_ends,
         tombstone_retention_ms,
         is_ready: false,
         cut_topic: (None, None),
-        merge: None,
         checked_at: Instant::now(),
         flushed_at: Instant::now(),
     };
@@ -293,11 +332,13 @@ async fn follow(
             })?;
 
         for fetched in polled {
-            if fetched.position > follower.copy.position() {
-                follower.require_tombstones()?;
+            let copy = &follower.parts[fetched.partition].copy;
+            if fetched.position > copy.position() {
+                follower.require_tombstones(copy)?;
                 block_in_place(|| -> Result<()> {
-                    let changes = changes(&keys, &fetched.records)?;
-                    Ok(follower.copy.append(changes, fetched.position, fetched.stable_end)?)
+                    let changes = changes(&keys, &mut placement, &fetched)?;
+                    let copy = &mut follower.parts[fetched.partition].copy;
+                    Ok(copy.append(changes, fetched.position, fetched.stable_end)?)
                 })?;
             }
         }
@@ -306,11 +347,9 @@ async fn follow(
 
 impl Follower<'_> {
     /// Fails if the copy has been behind for so long that it may have missed a deletion.
-    fn require_tombstones(&self) -> Result<()> {
+    fn require_tombstones(&self, copy: &TableCopy) -> Result<()> {
         let limit_ms = self.tombstone_retention_ms.max(3 * CHECK_INTERVAL.as_millis() as i64);
-        match self.is_ready
-            && Timestamp::now().as_millisecond() - self.copy.current_at_ms() > limit_ms
-        {
+        match self.is_ready && Timestamp::now().as_millisecond() - copy.current_at_ms() > limit_ms {
             true => Err(Interruption::Outdated("it has lagged for longer than tombstones stay")),
             false => Ok(()),
         }
@@ -318,34 +357,30 @@ impl Follower<'_> {
 
     /// Publishes the copy, and does what is due between two polls.
     async fn maintain(&mut self) -> Result<()> {
-        if self.copy.is_damaged() {
-            return Err(Error::Damaged.into());
-        }
-        let has_caught_up = self.copy.position() >= self.log.stable_end;
-        if has_caught_up {
-            self.copy.note_current(self.log.listed_at_ms);
+        let mut has_caught_up = true;
+        for (Part { copy, .. }, extent) in self.parts.iter_mut().zip(&self.log.partitions) {
+            if copy.is_damaged() {
+                return Err(Error::Damaged.into());
+            }
+            match copy.position() >= extent.stable_end {
+                true => copy.note_current(self.log.listed_at_ms),
+                false => has_caught_up = false,
+            }
         }
         self.release_old_states().await?;
 
         // A build is stored at once, because only blocks on disk keep their columns.
         if has_caught_up && !self.is_ready || self.flushed_at.elapsed() > FLUSH_INTERVAL {
-            block_in_place(|| self.copy.flush())?;
+            block_in_place(|| self.parts.iter_mut().try_for_each(|part| part.copy.flush()))?;
             (self.is_ready, self.flushed_at) = (self.is_ready || has_caught_up, Instant::now());
         }
-        if let Some(merge) = self.merge.take_if(|merge| merge.is_finished()) {
-            let merged = merge.await.map_err(|_| Error::Closed)??;
-            block_in_place(|| self.copy.complete(merged, Timestamp::now().as_millisecond()))?;
-        }
-        if self.merge.is_none() {
-            self.merge = self
-                .copy
-                .next_merge(Timestamp::now().as_millisecond())
-                .map(|it| spawn_blocking(|| it.run()));
+        for part in &mut self.parts {
+            part.advance_merge().await?;
         }
 
         if self.is_ready {
-            let version = self.copy.version();
-            publish(self.local, Status::Ready { topic_id: self.log.id, version });
+            let versions = self.parts.iter().map(|part| part.copy.version()).collect();
+            publish(self.local, Status::Ready { topic_id: self.log.id, versions });
         }
         if has_caught_up && self.checked_at.elapsed() > CHECK_INTERVAL {
             self.check_topic().await?;
@@ -355,18 +390,28 @@ impl Follower<'_> {
 
     async fn check_topic(&mut self) -> Result<()> {
         let log = describe(self.server, self.local).await?;
+        if log.partitions.len() != self.parts.len() {
+            return Err(Interruption::Outdated("its topic has other partitions"));
+        }
         // The next query of a view deletes or replaces all earlier results, so its copy continues.
-        let has_other_rows = log.start != self.log.start && !self.local.table.is_view;
-        if (log.id, log.first_offset) != (self.log.id, self.log.first_offset) || has_other_rows {
+        let has_other_rows = |(new, old): (&Extent, &Extent)| {
+            new.first_offset != old.first_offset
+                || new.start != old.start && !self.local.table.is_view
+        };
+        if log.id != self.log.id
+            || log.partitions.iter().zip(&self.log.partitions).any(has_other_rows)
+        {
             return Err(Interruption::Outdated("its topic has lost records or been recreated"));
         }
-        self.recent_ends.add(self.server, log.listed_at_ms, log.stable_end);
-        (self.log, self.checked_at) = (log, Instant::now());
 
         let state = self.server.catalog().await?.current();
         let mut indexes = lock(&self.local.indexes);
         indexes.retain(|id, _| state.catalog.indexes().any(|index| index.id == *id));
-        self.copy.retain_indexes(|id| indexes.values().any(|(_, index)| index.id == id));
+        for (part, extent) in self.parts.iter_mut().zip(&log.partitions) {
+            part.recent_ends.add(self.server, log.listed_at_ms, extent.stable_end);
+            part.copy.retain_indexes(|id| indexes.values().any(|(_, index)| index.id == id));
+        }
+        (self.log, self.checked_at) = (log, Instant::now());
         Ok(())
     }
 
@@ -383,9 +428,12 @@ impl Follower<'_> {
         let oldest = lock(&self.local.cuts.timeline).as_ref().map(|it| it.ends(relation).next());
         // The first cuts may be about to arrive, and have an earlier end than the copy.
         let without_cuts = if self.local.began.elapsed() > FLUSH_INTERVAL { i64::MAX } else { 0 };
-        let resumable = self.log.first_recent_offset.map(|it| it.min(self.recent_ends.oldest()));
-        self.copy
-            .keep_from(oldest.flatten().unwrap_or(without_cuts).min(resumable.unwrap_or(i64::MAX)));
+        let oldest = oldest.flatten().unwrap_or(without_cuts);
+
+        for (part, extent) in self.parts.iter_mut().zip(&self.log.partitions) {
+            let resumable = extent.first_recent_offset.map(|it| it.min(part.recent_ends.oldest()));
+            part.copy.keep_from(oldest.min(resumable.unwrap_or(i64::MAX)));
+        }
         Ok(())
     }
 }

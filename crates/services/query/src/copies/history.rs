@@ -45,23 +45,25 @@ pub(crate) async fn delay_compaction(server: &Server, table: &Collection) {
     }
 }
 
-/// The first offset whose timestamp is recent enough to resume before it; `None` if the relation has
-/// no subscribers.
-pub(super) async fn first_recent_offset(
+/// For each partition, the first offset whose timestamp is recent enough to resume before it; `None`
+/// if the relation has no subscribers.
+pub(super) async fn first_recent_offsets(
     server: &Server,
     local: &LocalCopy,
-    range: &Range,
+    ranges: &[Range],
     now_ms: i64,
-) -> Result<Option<i64>> {
+) -> Result<Option<Vec<i64>>> {
     let settings = TopicSettings::read(server, &local.table.topic).await?.unwrap_or_default();
     if ["", "0"].contains(&settings.get(MIN_LAG)) && !local.is_subscribed.load(Ordering::Relaxed) {
         return Ok(None);
     }
 
-    let (admin, partition) = (server.context.clients().admin()?, [range.partition.clone()]);
+    let admin = server.context.clients().admin()?;
+    let partitions = Vec::from_iter(ranges.iter().map(|range| range.partition.clone()));
     let since = OffsetSpec::Timestamp((now_ms - resume_ms(server)).max(0));
-    let found = offsets::list(&admin, &partition, since, IsolationLevel::ReadCommitted).await?;
-    Ok(Some(found.into_iter().find(|offset| *offset >= 0).unwrap_or(range.end)))
+    let found = offsets::list(&admin, &partitions, since, IsolationLevel::ReadCommitted).await?;
+    let first = |(offset, range): (i64, &Range)| if offset < 0 { range.end } else { offset };
+    Ok(Some(found.into_iter().zip(ranges).map(first).collect()))
 }
 
 /// The end offsets that a topic has recently had, with their times. They protect the changes whose

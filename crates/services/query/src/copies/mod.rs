@@ -7,6 +7,7 @@
 mod directory;
 mod follower;
 mod history;
+mod placement;
 mod source_cuts;
 mod tail;
 
@@ -26,7 +27,7 @@ use crate::server::copies::{LocalCopy, SourceCuts, Status};
 pub(crate) use directory::resume;
 pub(crate) use follower::explain;
 pub(crate) use history::delay_compaction;
-pub(crate) use tail::only_partition;
+pub(crate) use tail::{Fetched, Tail, only_partition, partition_of};
 
 /// How long a copy stays without a reader.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(3_600);

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_streams_formats::Cut;
+use headwater_streams_formats::{Cut, CutGap};
 use headwater_table_copy::Timeline;
 use tokio::time::{Instant, sleep};
 
 use super::Origin;
-use super::tail::{Fetched, Tail};
+use super::tail::{Fetched, Tail, only_partition};
 use crate::catalog::State;
 use crate::failure::{BAD_STATEMENT, Result};
 use crate::mutex::lock;
@@ -98,6 +98,7 @@ async fn follow(server: &Arc<Server>, cuts: &SourceCuts) -> Result<Infallible> {
 
         let topics = Vec::from_iter(starts.iter().map(|(topic, _)| topic.clone()));
         if topics != followed {
+            let starts = Vec::from_iter(starts.iter().map(|(it, at)| (only_partition(it), *at)));
             (followed, tail) = (topics, Some(Tail::open(server, &starts).await?));
         }
         update(cuts, |timeline| {
@@ -116,7 +117,7 @@ async fn follow(server: &Arc<Server>, cuts: &SourceCuts) -> Result<Infallible> {
                 continue;
             };
             let fetched = tail.poll(POLL_TIMEOUT).await?;
-            update(cuts, |timeline| add(timeline, &fetched, server.copies.now_ms()));
+            update(cuts, |timeline| add(timeline, cuts, &fetched, server.copies.now_ms()));
         }
     }
 }
@@ -126,9 +127,17 @@ fn update(cuts: &SourceCuts, change: impl FnOnce(&mut Timeline)) {
     cuts.changed.notify_waiters();
 }
 
-fn add(timeline: &mut Timeline, fetched: &[Fetched], now_ms: i64) {
+fn add(timeline: &mut Timeline, source: &SourceCuts, fetched: &[Fetched], now_ms: i64) {
     for Fetched { topic, records, position, .. } in fetched {
-        let cuts = records.iter().filter_map(|it| Some((it.offset(), Cut::decode(it.value()?)?)));
-        timeline.add(topic, cuts.collect(), *position, now_ms);
+        let mut cuts = Vec::new();
+        for record in records.iter() {
+            let Some(cut) = record.value().and_then(Cut::decode) else { continue };
+            if *topic == source.cut_topic {
+                let gaps = record.headers().into_iter().filter(|(name, _)| name == CutGap::HEADER);
+                timeline.note_gaps(&cut, gaps.map(|it| CutGap::decode(&it.1.unwrap_or_default())));
+            }
+            cuts.push((record.offset(), cut));
+        }
+        timeline.add(topic, cuts, *position, now_ms);
     }
 }

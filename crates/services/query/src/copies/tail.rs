@@ -1,4 +1,4 @@
-//! Follows the committed records of topics with one partition.
+//! Follows the committed records of some partitions.
 
 use std::time::Duration;
 
@@ -17,13 +17,14 @@ const POLL_RECORDS: usize = 8_000;
 /// fetched offsets remain.
 const LAGGING_TIMEOUT: Duration = Duration::from_millis(5);
 
-pub(super) struct Tail {
+pub(crate) struct Tail {
     consumer: SharedConsumer,
 }
 
-/// What one poll has read of a topic.
-pub(super) struct Fetched {
+/// What one poll has read of a partition.
+pub(crate) struct Fetched {
     pub topic: String,
+    pub partition: usize,
     pub records: RecordQueue,
     pub position: i64,
     /// The last stable offset in the latest fetch response.
@@ -31,12 +32,17 @@ pub(super) struct Fetched {
 }
 
 pub(crate) fn only_partition(topic: &str) -> TopicPartition {
-    TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) }
+    partition_of(topic, 0)
+}
+
+pub(crate) fn partition_of(topic: &str, index: usize) -> TopicPartition {
+    TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index as i32) }
 }
 
 impl Tail {
-    /// Begins at an offset in each topic. A poll fails if one has been truncated or recreated.
-    pub(super) async fn open(server: &Server, starts: &[(String, i64)]) -> Result<Tail> {
+    /// Begins at an offset in each partition. A poll fails if one has been truncated or recreated, or
+    /// has lost unread records.
+    pub(crate) async fn open(server: &Server, starts: &[(TopicPartition, i64)]) -> Result<Tail> {
         let builder = server.context.clients().config()?.consumer().client_id("headwater-sql");
         let builder =
             builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
@@ -44,14 +50,14 @@ impl Tail {
         let mut consumer = builder.set("fetch.max.bytes", 4 << 20).build()?;
 
         consumer.report_discontinuities().await?;
-        consumer.assign(starts.iter().map(|(topic, _)| only_partition(topic)).collect()).await?;
-        for (topic, offset) in starts {
-            consumer.seek(&only_partition(topic), *offset).await?;
+        consumer.assign(starts.iter().map(|(partition, _)| partition.clone()).collect()).await?;
+        for (partition, offset) in starts {
+            consumer.seek(partition, *offset).await?;
         }
         Ok(Tail { consumer })
     }
 
-    pub(super) async fn poll(
+    pub(crate) async fn poll(
         &mut self,
         timeout: Duration,
     ) -> headwater_client::Result<Vec<Fetched>> {
@@ -70,7 +76,8 @@ impl Tail {
                 own.for_each(|(_, block)| records.push(block));
 
                 let stable_end = position.offset + consumer.lag(&partition).unwrap_or(0);
-                Fetched { topic: partition.topic, records, position: position.offset, stable_end }
+                let (topic, partition) = (partition.topic, partition.partition.0 as usize);
+                Fetched { topic, partition, records, position: position.offset, stable_end }
             });
             Ok(Vec::from_iter(fetched))
         };

@@ -1,13 +1,16 @@
 //! What SELECT and REFRESH MATERIALIZED VIEW wait for, and their errors and warnings.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_sql::{Collection, Host, Input, PersistentQuery, SKIP_IN_SESSION, WarningCode};
+use headwater_streams_formats::CutGap;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::audience::Audience;
 use super::finding::{Code, Evidence, Finding, Severity, Subject};
+use super::rules::is_gap_in;
 use super::scope::{Depth, Scope, Target};
 use super::{Health, collect, failed_rows};
 use crate::catalog::State;
@@ -225,6 +228,12 @@ pub(crate) struct Gap {
     /// Whether it is expected to end by itself.
     pub is_being_repaired: bool,
     pub explanation: String,
+}
+
+/// Whether a gap of the source concerns a table from which the relation in `topic` is computed.
+pub(crate) fn concerns<'a>(state: &'a State, topic: &'a str) -> impl Fn(&CutGap) -> bool {
+    let tables = LazyCell::new(move || Lineage::of(state, topic).tables);
+    move |gap| tables.iter().any(|it| is_gap_in(*it, (&gap.subject_type, &gap.subject)))
 }
 
 /// The worst gap among the captured tables from which `table` is computed, as of a second ago.

@@ -270,7 +270,7 @@ impl EventWriter {
                 Some(List::Added) => ("]}", "changes"),
             };
             let name = if batch.is_snapshot { "snapshot" } else { name };
-            _ = write!(out, "{rest}\nid: {}\nevent: {name}\n\n", batch.mark());
+            _ = write!(out, "{rest}\nid: {}\nevent: {name}\n\n", batch.position.mark());
         }
         out
     }

@@ -53,8 +53,8 @@ impl Copies {
     pub(crate) fn row_count(&self, topic: &str) -> Option<u64> {
         let tables = lock(&self.tables);
         tables.values().filter(|copy| copy.table.topic == topic).find_map(|copy| {
-            let Status::Ready { version, .. } = &*lock(&copy.status) else { return None };
-            Some(version.version_count())
+            let Status::Ready { versions, .. } = &*lock(&copy.status) else { return None };
+            Some(versions.iter().map(Version::version_count).sum())
         })
     }
 
@@ -98,9 +98,10 @@ pub(crate) enum Status {
     Building,
     Ready {
         topic_id: [u8; 16],
-        version: Version,
+        /// One for each partition. A relation with cuts has only one.
+        versions: Arc<[Version]>,
     },
-    /// The topic has several partitions, so no cut has it.
+    /// The topic has several partitions, and a cut lacks them or a key may be in more than one.
     Partitioned,
     Failed(String),
 }

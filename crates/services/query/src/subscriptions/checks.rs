@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use headwater_sql::Collection;
+use headwater_sql::{Collection, Host as _};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -59,8 +59,19 @@ impl TokenIssuer {
     }
 }
 
-/// When the last check that passed had begun, and the gap that it found.
-type Passed = tokio::sync::Mutex<Option<(Instant, Option<Gap>)>>;
+#[derive(Default)]
+struct Passed {
+    /// When the last check that passed had begun, and the gap that it found.
+    last: Mutex<Option<(Instant, Option<Gap>)>>,
+    /// Held during a check. Thousands of subscribers would queue for it if each of them needed it.
+    turn: tokio::sync::Mutex<()>,
+}
+
+impl Passed {
+    fn recent(&self) -> Option<Option<Gap>> {
+        lock(&self.last).as_ref().filter(|(at, _)| at.elapsed() < MAX_AGE).map(|it| it.1.clone())
+    }
+}
 
 /// By everything on which a check depends.
 #[derive(Default)]
@@ -70,17 +81,13 @@ pub(super) struct Checks(Mutex<BTreeMap<String, Weak<Passed>>>);
 pub(super) struct Check(Arc<Passed>);
 
 impl Checks {
-    pub(super) fn of(
-        &self,
-        call: &Call,
-        issuer: Option<&TokenIssuer>,
-        table: &Collection,
-    ) -> Check {
+    pub(super) fn of(&self, call: &Call, issuer: Option<&TokenIssuer>, plan: &Plan) -> Check {
         let reader = match issuer {
             Some(it) => ("token", &*it.user, &it.groups[..]),
             None => ("login", call.caller.name(), call.caller.groups()),
         };
-        let key = format!("{:?}", (reader, &table.name, &table.topic));
+        let Collection { name, topic, .. } = &plan.input.source;
+        let key = format!("{:?}", (reader, name, topic, plan.host.skips_errors()));
 
         let mut all = lock(&self.0);
         Check(all.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {
@@ -100,9 +107,12 @@ impl Check {
         issuer: Option<&TokenIssuer>,
         plan: &Plan,
     ) -> Result<Option<Gap>> {
-        let mut passed = self.0.lock().await;
-        if let Some((_, gap)) = passed.as_ref().filter(|(at, _)| at.elapsed() < MAX_AGE) {
-            return Ok(gap.clone());
+        if let Some(gap) = self.0.recent() {
+            return Ok(gap);
+        }
+        let _turn = self.0.turn.lock().await;
+        if let Some(gap) = self.0.recent() {
+            return Ok(gap);
         }
 
         let (began, server, input) = (Instant::now(), &call.server, &plan.input);
@@ -122,7 +132,7 @@ impl Check {
             readers::known_gap(call, &input.source).await
         };
         let gap = Box::pin(check).await?;
-        *passed = Some((began, gap.clone()));
+        *lock(&self.0.last) = Some((began, gap.clone()));
         Ok(gap)
     }
 }

@@ -10,7 +10,7 @@ use headwater_table_copy::RowChange;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::keys::Point;
+use super::position::Point;
 
 /// A subscriber that would have more in its queue is removed, and catches up by itself.
 const MAX_QUEUED_BYTES: usize = 256 << 10;
@@ -21,9 +21,12 @@ pub(super) type Change = [Option<Row>; 2];
 
 pub(super) fn decode(
     reader: &RowReader,
+    partition: usize,
     change: &RowChange,
 ) -> Result<Change, headwater_sql::Error> {
-    let read = |record: &Option<Vec<u8>>| record.as_deref().map_or(Ok(None), |it| reader.read(it));
+    let read = |record: &Option<Vec<u8>>| {
+        record.as_deref().map_or(Ok(None), |it| reader.read(partition, it))
+    };
     Ok([read(&change.old)?, read(&change.new)?])
 }
 
@@ -62,11 +65,11 @@ struct Member {
 
 impl Member {
     /// Returns false if the member must be removed.
-    fn send(&mut self, point: Point) -> bool {
+    fn send(&mut self, point: &Point) -> bool {
         let (changes, bytes) = std::mem::take(&mut self.pending);
         self.queued_bytes.fetch_add(bytes, Ordering::Relaxed);
         self.sent_at = Instant::now();
-        self.sender.try_send(Commit { point, changes, bytes }).is_ok()
+        self.sender.try_send(Commit { point: point.clone(), changes, bytes }).is_ok()
     }
 }
 
@@ -107,12 +110,12 @@ impl Group {
     }
 
     /// Adds a change of the commit that is being read.
-    pub(super) fn offer(&mut self, change: &RowChange) {
+    pub(super) fn offer(&mut self, partition: usize, change: &RowChange) {
         if self.is_empty() {
             return;
         }
         // Each subscriber then reads the record itself if it needs that row, and reports the error.
-        let Ok(change) = decode(&self.reader, change).map(Arc::new) else {
+        let Ok(change) = decode(&self.reader, partition, change).map(Arc::new) else {
             return self.members.clear();
         };
 
@@ -136,7 +139,7 @@ impl Group {
     }
 
     /// Ends the commit that is being read.
-    pub(super) fn commit(&mut self, point: Point) {
+    pub(super) fn commit(&mut self, point: &Point) {
         for id in self.touched.drain(..) {
             if self.members.get_mut(&id).is_some_and(|member| !member.send(point)) {
                 self.members.remove(&id);
@@ -145,7 +148,7 @@ impl Group {
     }
 
     /// Sends the current state to the members that have been quiet, and forgets those that have left.
-    pub(super) fn sweep(&mut self, point: Point) {
+    pub(super) fn sweep(&mut self, point: &Point) {
         self.members.retain(|_, member| {
             let is_idle = member.sender.capacity() == MAX_QUEUED_COMMITS;
             let is_due = is_idle && member.sent_at.elapsed() >= member.progress_interval;

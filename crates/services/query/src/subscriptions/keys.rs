@@ -5,40 +5,26 @@ use std::sync::{Arc, OnceLock};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD as BASE64, Engine as _};
 use headwater_client::shared::LogEntry;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use ring::digest::Digest;
 use ring::hmac;
 use ring::rand::{SecureRandom as _, SystemRandom};
 
+use super::position::{Point, Position};
 use crate::engine::random;
 use crate::failure::{Failure, Result};
 use crate::server::Server;
 
 const SECRET_BYTES: usize = 32;
-/// The digits of a position that follow its offset: 14 of its signature, and one for its mark. With
-/// up to 13 for the offset, Python's decimals subtract from it without rounding.
-const OFFSET_UNIT: u128 = 10_u128.pow(15);
 
 pub(crate) struct Keys {
     positions: hmac::Key,
     tokens: LessSafeKey,
 }
 
-/// A committed state of a relation.
-#[derive(Clone, Copy)]
-pub(super) struct Point {
-    pub topic_id: [u8; 16],
-    pub end: i64,
-    pub digest: u64,
-}
-
 fn random_bytes<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     SystemRandom::new().fill(&mut bytes).expect("the system has random numbers");
     bytes
-}
-
-/// The [`Point::end`] that a position claims.
-pub(super) fn end_of(position: u128) -> i64 {
-    (position / OFFSET_UNIT).try_into().unwrap_or(i64::MAX)
 }
 
 impl Keys {
@@ -76,15 +62,15 @@ impl Keys {
         }
     }
 
-    /// The position of a state for the reader and the query that `scope` identifies. It is even, and
-    /// grows with the state's offset.
-    pub(super) fn position(&self, scope: &[u8], point: Point) -> u128 {
+    /// The position of a state for the reader and the query that `scope` identifies.
+    pub(super) fn position(&self, scope: Digest, point: &Point) -> Position {
         let mut signature = hmac::Context::with_key(&self.positions);
-        let parts = [&point.topic_id[..], &point.end.to_be_bytes(), &point.digest.to_be_bytes()];
-        parts.into_iter().chain([scope]).for_each(|part| signature.update(part));
+        let parts = [scope.as_ref(), &point.topic_id, &point.digest.to_be_bytes()];
+        parts.into_iter().for_each(|part| signature.update(part));
+        point.ends.iter().for_each(|end| signature.update(&end.to_be_bytes()));
 
         let signature = *signature.sign().as_ref().first_chunk().expect("it has 256 bits");
-        point.end as u128 * OFFSET_UNIT + u128::from_be_bytes(signature) % (OFFSET_UNIT / 10) * 10
+        Position::new(&point.ends, u64::from_be_bytes(signature))
     }
 
     /// A text for a URL, from which only [`Keys::unseal`] can read the bytes.

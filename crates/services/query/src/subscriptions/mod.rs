@@ -1,28 +1,36 @@
-//! SUBSCRIBE: the rows of a filtered table or view, and then the changes of each commit (decision
-//! 185).
+//! SUBSCRIBE: the rows of a filtered table, view or stream, and then the changes of each commit
+//! (decision 185).
 //!
 //! | Path | Job |
 //! | --- | --- |
 //! | `table.rs` | a subscription as rows, for the PostgreSQL port and the shell |
 //! | `subscriber.rs` | the task of one subscription, which decides what its client gets |
-//! | `catch_up.rs` | the changes between two states, at the pace of one client |
-//! | `feed.rs` | the one reader of each relation, which follows its local copy from commit to commit |
+//! | `catch_up.rs` | the changes between two states of a local copy, at the pace of one client |
+//! | `feed.rs` | finds or starts the one reader of each relation |
+//! | `table_feed.rs` | that reader for a table or view, which follows its copy from commit to commit |
+//! | `stream.rs` | that reader for a stream, and the earlier records for one client |
+//! | `audience.rs` | the subscribers of a feed, and those that wait to join it |
 //! | `groups.rs` | finds the subscribers that a change concerns, and queues it for them |
 //! | `checks.rs` | repeats the checks of a reader's right and of the relation's health |
 //! | `keys.rs` | the secret of all servers, with which they sign positions and seal tokens |
+//! | `position.rs` | the digits of a position |
 //!
 //! **Invariants.** The changes up to a mark lead from the result at the previous mark to that of
 //! another committed state, with all removals first. Nothing is sent for a position unless its
-//! signature proves both that this reader got it, and that the copy still has its rows. A feed never
-//! waits for a subscriber.
+//! signature proves both that this reader got it, and that its rows or later records still exist.
+//! A feed never waits for a subscriber, and uses no cut that has a gap.
 
+mod audience;
 mod catch_up;
 mod checks;
 mod feed;
 mod groups;
 mod keys;
+mod position;
+mod stream;
 mod subscriber;
 mod table;
+mod table_feed;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,25 +38,27 @@ use std::time::Duration;
 use headwater_client::ErrorCode;
 use headwater_postgres_port::Subscribe;
 use headwater_sql::postgres::Parameter;
-use headwater_sql::{DeclaredType, Field, Row};
+use headwater_sql::{CollectionKind, DeclaredType, Field, Row};
 use tokio::sync::{OnceCell, Semaphore, mpsc};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::catalog::State;
-use crate::failure::{Failure, Result};
+use crate::failure::{Failure, POSITION_LOST, Result};
 use crate::health::readers;
 use crate::server::transient_queries::QueryKind;
 use crate::server::{Call, Server, cores};
 use crate::statements::{Session, subscribe};
-use crate::topics::offsets;
 pub(crate) use checks::TokenIssuer;
 pub(crate) use keys::Keys;
+use position::Position;
 use subscriber::Subscriber;
 pub(crate) use table::{POSITION_TYPE, leading_columns};
 
 /// The batches that wait for a client, beyond which its subscriber waits too.
 const MAX_QUEUED_BATCHES: usize = 4;
+/// The subscribers that read earlier records of streams at one time, each with a consumer.
+const MAX_STREAM_READERS: usize = 8;
 
 /// What all subscriptions of a server share.
 struct Shared {
@@ -57,14 +67,22 @@ struct Shared {
     keys: OnceCell<Keys>,
     /// Limits the threads on which subscribers catch up.
     threads: Semaphore,
+    stream_readers: Semaphore,
 }
 
 fn shared(server: &Server) -> &Shared {
     let new = || {
         let (feeds, checks, keys) = Default::default();
-        Box::new(Shared { feeds, checks, keys, threads: Semaphore::new(cores().max(4)) }) as _
+        let [threads, stream_readers] = [cores().max(4), MAX_STREAM_READERS].map(Semaphore::new);
+        Box::new(Shared { feeds, checks, keys, threads, stream_readers }) as _
     };
     server.subscriptions.get_or_init(new).downcast_ref().expect("only this module sets it")
+}
+
+fn position_lost() -> Failure {
+    let message = "The changes after this position no longer exist, or it is one of another query \
+                   or user. Subscribe again without it.";
+    Failure::new(POSITION_LOST, message)
 }
 
 pub(crate) async fn keys(server: &Server) -> Result<&Keys> {
@@ -98,7 +116,7 @@ pub(crate) struct Request {
 /// A part of the changes that lead to one state. All its removed rows precede its added ones.
 #[derive(Default)]
 pub(crate) struct Batch {
-    pub position: u128,
+    pub position: Position,
     pub removed: Vec<Row>,
     pub added: Vec<Row>,
     /// Whether the changes begin from an empty result.
@@ -107,13 +125,6 @@ pub(crate) struct Batch {
     pub is_marked: bool,
     /// Whether it follows no earlier state, because [`Request::last_position`] was unusable.
     pub is_restart: bool,
-}
-
-impl Batch {
-    /// The number of the mark, which exceeds that of the changes as it does in Materialize.
-    pub(crate) fn mark(&self) -> u128 {
-        self.position + 1
-    }
 }
 
 /// A running subscription, which ends when it is dropped.
@@ -144,8 +155,9 @@ async fn prepare(call: &Call, request: &Request, deadline: Instant) -> Result<su
             table.name
         )));
     }
-    if offsets::partitions(&call.server.context.clients().admin()?, &table.topic).await?.len() > 1 {
-        return Err(feed::partitioned(table));
+    match table.kind {
+        CollectionKind::Stream => drop(stream::Log::of(&call.server, table).await?),
+        CollectionKind::Table => drop(feed::partitions(&call.server, table).await?),
     }
     Ok(plan)
 }

@@ -8,25 +8,24 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_table_copy::{RowChange, Snapshot};
+use headwater_sql::Row;
 use ring::digest::{Digest, SHA256, digest};
 use tokio::sync::mpsc;
 use tokio::task::block_in_place;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
+use super::audience::Admission;
 use super::catch_up::{self, Changes};
 use super::checks::{Check, TokenIssuer};
-use super::feed::{Admission, Current};
 use super::groups::Commit;
-use super::keys::{Point, end_of};
-use super::{Batch, Request, keys, shared};
+use super::position::{Point, Position};
+use super::{Batch, Request, keys, position_lost, shared, stream};
 use crate::catalog::owners::grants::MAX_AGE;
 use crate::failure::{Failure, POSITION_LOST, Result, TOO_MANY_REQUESTS};
 use crate::health::readers::Gap;
 use crate::server::Call;
 use crate::server::transient_queries::Registration;
 use crate::statements::subscribe::{self, Plan};
-use crate::transient::{copy_failure, indexed_records};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -38,21 +37,10 @@ pub(super) struct Subscriber {
     /// Identifies the reader and the query in the signatures of positions.
     scope: Digest,
     /// The position that the client has, or will have after the queued batches.
-    position: Option<u128>,
+    position: Option<Position>,
     /// Whether the client has yet to get the rows at its first position.
     needs_snapshot: bool,
     sender: mpsc::Sender<Batch>,
-}
-
-fn position_lost() -> Failure {
-    let message = "The changes after this position no longer exist, or it is one of another query \
-                   or user. Subscribe again without it.";
-    Failure::new(POSITION_LOST, message)
-}
-
-/// Accepts the number of a mark, and that of the changes before it.
-fn parse_position(text: &str) -> Option<u128> {
-    text.trim().parse::<u128>().ok().map(|number| number & !1)
 }
 
 impl Subscriber {
@@ -64,9 +52,9 @@ impl Subscriber {
     ) -> Result<Subscriber> {
         let as_of = request.statement.position(&request.parameters);
         let position = match (&request.last_position, as_of) {
-            (Some(last), _) => Some(parse_position(last).unwrap_or(u128::MAX)),
+            (Some(last), _) => Some(Position::parse(last).unwrap_or_default()),
             (None, Ok(None)) => None,
-            (None, Ok(Some(text))) => Some(parse_position(text).ok_or_else(|| {
+            (None, Ok(Some(text))) => Some(Position::parse(text).ok_or_else(|| {
                 Failure::statement(format!("\"{text:.80}\" is no mz_timestamp of a subscription."))
             })?),
             (None, Err(error)) => return Err(Failure::statement(error.message)),
@@ -75,7 +63,7 @@ impl Subscriber {
         let issuer = request.issuer.as_ref();
         let user = issuer.map_or(call.caller.name(), |issuer| &issuer.user);
         Ok(Subscriber {
-            check: shared(&call.server).checks.of(&call, issuer, &plan.input.source),
+            check: shared(&call.server).checks.of(&call, issuer, &plan),
             scope: digest(&SHA256, format!("{user:?} {}", plan.query.identity).as_bytes()),
             position,
             needs_snapshot: request.statement.sends_snapshot && request.last_position.is_none(),
@@ -102,7 +90,7 @@ impl Subscriber {
     async fn follow(&mut self) -> Result<Infallible> {
         loop {
             Box::pin(self.outlast_gap()).await?;
-            let admission = Box::pin(self.join()).await?;
+            let Some(admission) = Box::pin(self.join()).await? else { continue };
             Box::pin(self.catch_up(&admission)).await?;
 
             // A state would keep the copy's files on the disk.
@@ -169,8 +157,18 @@ impl Subscriber {
         Ok(())
     }
 
-    /// Waits for the build of the copy and for a cut, and outlasts a short failure.
-    async fn join(&mut self) -> Result<Admission> {
+    async fn until_gap(&self) -> Result<()> {
+        loop {
+            sleep(MAX_AGE).await;
+            if self.require_checks().await?.is_some() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Waits for the build of the copy and for a cut, and outlasts a short failure. Returns `None` if
+    /// it finds a gap, during which there is no cut.
+    async fn join(&mut self) -> Result<Option<Admission>> {
         let (server, began) = (Arc::clone(&self.call.server), Instant::now());
         let retry_until = began + self.setting("query.state.wait.ms");
         let deadline = retry_until + self.setting("query.build.wait.ms");
@@ -189,18 +187,22 @@ impl Subscriber {
                     input.source.name
                 ))
             };
-            match timeout_at(deadline, joined).await.map_err(late)? {
+            let outcome = tokio::select! {
+                outcome = timeout_at(deadline, joined) => outcome.map_err(late)?,
+                found = self.until_gap() => return found.map(|()| None),
+            };
+            match outcome {
                 _ if self.is_outdated() => {}
                 Err(it) if it.status().is_server_error() && Instant::now() < retry_until => {
                     sleep(RETRY_INTERVAL).await;
                 }
-                outcome => return outcome,
+                outcome => return outcome.map(Some),
             }
         }
     }
 
-    async fn position_of(&self, point: Point) -> Result<u128> {
-        Ok(keys(&self.call.server).await?.position(self.scope.as_ref(), point))
+    async fn position_of(&self, point: &Point) -> Result<Position> {
+        Ok(keys(&self.call.server).await?.position(self.scope, point))
     }
 
     /// Runs work that reads the copy.
@@ -209,26 +211,33 @@ impl Subscriber {
         block_in_place(work)
     }
 
-    /// The state of a position, if this reader got it and the copy still has the same rows there.
-    async fn state_at(&self, position: u128, current: &Current) -> Result<Option<Snapshot>> {
-        let end = end_of(position);
-        let Some(earlier) = current.snapshot.earlier(end) else { return Ok(None) };
+    /// The state of a position, if this reader got it and the changes after it still exist.
+    async fn point_at(&self, position: &Position, joined: &Admission) -> Result<Option<Point>> {
+        let Some(ends) = position.ends().filter(|it| joined.point.includes(it)) else {
+            return Ok(None);
+        };
+        let mut point = Point { ends, ..joined.point.clone() };
 
-        let digest = self.blocking(|| catch_up::digest(current, &earlier, end)).await;
-        let digest = digest.map_err(|error| copy_failure(&self.plan.input.source.name, error))?;
-        let expected = self.position_of(Point { end, digest, ..current.point }).await?;
-        Ok((expected == position).then_some(earlier))
+        if let Some(rows) = &joined.rows {
+            let Some(earlier) = rows.earlier(&point) else { return Ok(None) };
+            let digest = || rows.digest_at(joined.point.digest, (&point.ends, &earlier));
+            point.digest = self.blocking(digest).await?;
+        } else if point != joined.point && !self.log().await?.continues(&point) {
+            return Ok(None);
+        }
+        Ok((self.position_of(&point).await? == *position).then_some(point))
     }
 
-    async fn catch_up(&mut self, admission: &Admission) -> Result<()> {
-        let Current { point, snapshot, .. } = &admission.current;
-        let position = self.position_of(*point).await?;
-        let may_restart = self.request.last_position.take().is_some();
+    async fn log(&self) -> Result<stream::Log> {
+        stream::Log::of(&self.call.server, &self.plan.input.source).await
+    }
 
-        let (mut start, mut earlier) = (position, snapshot.clone());
-        if let Some(own) = self.position {
-            match self.state_at(own, &admission.current).await? {
-                Some(state) => (start, earlier) = (own, state),
+    async fn catch_up(&mut self, joined: &Admission) -> Result<()> {
+        let may_restart = self.request.last_position.take().is_some();
+        let mut start = joined.point.clone();
+        if let Some(own) = &self.position {
+            match self.point_at(own, joined).await? {
+                Some(point) => start = point,
                 None if may_restart => {
                     self.needs_snapshot = self.request.statement.sends_snapshot;
                     self.send(Batch { is_restart: true, ..Batch::default() }).await?;
@@ -237,46 +246,48 @@ impl Subscriber {
             }
         }
 
+        let rows = joined.rows.as_ref().map(|rows| {
+            (rows.earlier(&start).expect("the copy has the state of a valid position"), rows)
+        });
         if std::mem::take(&mut self.needs_snapshot) {
-            let rows = self.blocking(|| self.rows_of(admission, &earlier)).await?;
-            self.send_pages(admission, rows, 1, (start, true)).await?;
-            self.mark(Batch { position: start, is_snapshot: true, ..Batch::default() }).await?;
-            if start == position {
+            let position = self.position_of(&start).await?;
+            if let Some((earlier, _)) = &rows {
+                let rows = self.blocking(|| earlier.selected(&self.call, &self.plan)).await?;
+                self.send_pages(joined, rows, 1, (&position, true)).await?;
+            } else {
+                self.send_first_records(joined, &start, &position).await?;
+            }
+            self.mark(Batch { position, is_snapshot: true, ..Batch::default() }).await?;
+            if start == joined.point {
                 return Ok(());
             }
         }
-        for side in (0..2).filter(|_| start != position) {
-            let changes = || catch_up::changes(&self.plan.input, earlier.clone(), snapshot.clone());
-            self.send_pages(admission, self.blocking(changes).await, side, (position, false))
-                .await?;
+
+        let Some((earlier, rows)) = rows else { return self.send_records(joined, start).await };
+        let position = self.position_of(&joined.point).await?;
+        for side in 0..2 {
+            let changes = rows.selected_since(&earlier, &self.plan);
+            self.send_pages(joined, changes, side, (&position, false)).await?;
         }
         self.mark(Batch { position, ..Batch::default() }).await
-    }
-
-    fn rows_of(&self, admission: &Admission, state: &Snapshot) -> Result<Changes> {
-        let Plan { input, host, .. } = &self.plan;
-        let added = |record| RowChange { old: None, new: Some(record) };
-        Ok(match indexed_records(&self.call, (&admission.copy, state), input, host)? {
-            Some(records) => Box::new(records.map(move |record| record.map(added))),
-            None => catch_up::changes(input, state.empty(), state.clone()),
-        })
     }
 
     /// Sends the old rows of `changes` if `side` is 0, and otherwise the new ones.
     async fn send_pages(
         &self,
-        admission: &Admission,
+        joined: &Admission,
         mut changes: Changes,
         side: usize,
-        (position, is_snapshot): (u128, bool),
+        (position, is_snapshot): (&Position, bool),
     ) -> Result<()> {
-        let query = (&*self.plan.input.source.name, &*admission.reader, &self.plan.query);
+        let query = (&self.plan, &*joined.reader);
         while let Some(rows) =
             self.blocking(|| catch_up::next_page(&mut changes, query, side)).await?
         {
             if !rows.is_empty() {
                 let (removed, added) =
                     if side == 0 { (rows, Vec::new()) } else { (Vec::new(), rows) };
+                let position = position.clone();
                 self.send(Batch { position, removed, added, is_snapshot, ..Batch::default() })
                     .await?;
             }
@@ -284,8 +295,51 @@ impl Subscriber {
         Ok(())
     }
 
+    /// Reads the next rows of a stream, and moves `next` past them.
+    async fn read_page(
+        &self,
+        joined: &Admission,
+        next: &mut Point,
+        goal: &Point,
+    ) -> Result<Vec<Row>> {
+        let (server, query) = (&self.call.server, (&self.plan, &*joined.reader));
+        let _permit = shared(server).stream_readers.acquire().await;
+        let (rows, reached) = Box::pin(stream::Page::read(server, query, next, goal)).await?;
+        *next = reached;
+        Ok(rows)
+    }
+
+    /// Sends the records that a stream still has of the state `goal`, without a mark.
+    async fn send_first_records(
+        &self,
+        joined: &Admission,
+        goal: &Point,
+        position: &Position,
+    ) -> Result<()> {
+        let mut next = self.log().await?.start_of(goal);
+        while next != *goal {
+            let (added, position) =
+                (self.read_page(joined, &mut next, goal).await?, position.clone());
+            self.send(Batch { position, added, is_snapshot: true, ..Batch::default() }).await?;
+        }
+        Ok(())
+    }
+
+    /// Sends the records of a stream from `next` on. Each page is a commit, so that a client makes
+    /// progress however often it is interrupted.
+    async fn send_records(&mut self, joined: &Admission, mut next: Point) -> Result<()> {
+        loop {
+            let added = self.read_page(joined, &mut next, &joined.point).await?;
+            let position = self.position_of(&next).await?;
+            self.mark(Batch { position, added, ..Batch::default() }).await?;
+            if next == joined.point {
+                return Ok(());
+            }
+        }
+    }
+
     async fn forward(&mut self, Commit { point, changes, .. }: Commit) -> Result<()> {
-        let mut batch = Batch { position: self.position_of(point).await?, ..Batch::default() };
+        let mut batch = Batch { position: self.position_of(&point).await?, ..Batch::default() };
         for change in &changes {
             let [old, new] = catch_up::result_of(&self.plan.query, change)?;
             batch.removed.extend(old);
@@ -295,13 +349,17 @@ impl Subscriber {
     }
 
     async fn mark(&mut self, batch: Batch) -> Result<()> {
-        self.position = Some(batch.position);
+        self.position = Some(batch.position.clone());
         self.send(Batch { is_marked: true, ..batch }).await
     }
 
     async fn send(&self, batch: Batch) -> Result<()> {
-        let deadline = Instant::now() + self.setting("query.subscribe.max.idle.ms");
-        let Ok(Ok(permit)) = timeout_at(deadline, self.sender.reserve()).await else {
+        let mut permit = self.sender.try_reserve().ok();
+        if permit.is_none() {
+            let wait = timeout(self.setting("query.subscribe.max.idle.ms"), self.sender.reserve());
+            permit = Box::pin(wait).await.ok().and_then(|it| it.ok());
+        }
+        let Some(permit) = permit else {
             // It names no position, because a driver discards the rows of a statement that fails.
             let message = "The client has not read its subscription for too long \
                            (headwater.sql.query.subscribe.max.idle.ms). Resume it at its last mark.";

@@ -5,11 +5,12 @@ use std::convert::Infallible;
 use headwater_sql::postgres::from_text;
 use headwater_sql::{Field, ResultRow, Row, Type, Value};
 
+use super::position::MAX_DIGITS;
 use super::{Batch, Subscription};
 use crate::failure::Result;
 use crate::transient::{Header, RowSink};
 
-pub(crate) const POSITION_TYPE: Type = Type::Decimal { precision: 38, scale: 0 };
+pub(crate) const POSITION_TYPE: Type = Type::Decimal { precision: MAX_DIGITS, scale: 0 };
 
 /// The columns before those of the query.
 pub(crate) fn leading_columns(position_type: Type, has_progress: bool) -> Vec<Field> {
@@ -44,13 +45,11 @@ impl Subscription {
             output.warn(warnings);
         }
 
-        let value = |position: u128| {
-            from_text(&position.to_string(), &position_type).expect("a position has few digits")
-        };
+        let value = |digits: &str| from_text(digits, &position_type).expect("a position fits");
         loop {
             let batch = self.next().await?;
-            let (position, mark) = (value(batch.position), value(batch.mark()));
-            let Batch { removed, added, is_marked, .. } = batch;
+            let Batch { position, removed, added, is_marked, .. } = batch;
+            let (position, mark) = (value(position.as_str()), value(&position.mark()));
 
             let progressed = self.sends_progress.then_some(Value::Boolean(false));
             let change = |diff: i64, row: Row| {

@@ -12,7 +12,7 @@ use headwater_host::platform::provisioning::{CatchUp, WORKERS_PATH};
 use headwater_host::{Config, Host, Listeners};
 use headwater_query::SQL;
 use headwater_serdes::block_on;
-use headwater_streams_formats::Cut;
+use headwater_streams_formats::{Cut, CutGap};
 use headwater_test_broker::TestBroker;
 use headwater_testkit::TempDir;
 use serde_json::{Value, json};
@@ -119,7 +119,8 @@ impl Bank {
 
         let ids = BTreeMap::from(TABLES.map(|name| (name, id(name))));
         let cut = Cut { number: 0, ends: ids.values().map(|id| (*id, 0)).collect() };
-        Writer { producer: block_on(builder.build_transactional("bank")).unwrap(), ids, cut }
+        let producer = block_on(builder.build_transactional("bank")).unwrap();
+        Writer { producer, ids, cut, gap: None }
     }
 }
 
@@ -127,6 +128,8 @@ pub struct Writer {
     producer: SharedTransactionalProducer,
     ids: BTreeMap<&'static str, [u8; 16]>,
     cut: Cut,
+    /// The header of a gap that the next cuts have.
+    pub gap: Option<&'static str>,
 }
 
 impl Writer {
@@ -151,6 +154,7 @@ impl Writer {
         if has_cut {
             self.cut.number += 1;
             let cut = Record::new(CUTS, self.cut.encode()).with_key(self.cut.number.to_string());
+            let cut = self.gap.into_iter().fold(cut, |it, gap| it.with_header(CutGap::HEADER, gap));
             block_on(transaction.send(cut)).unwrap();
         }
         block_on(transaction.commit()).unwrap();

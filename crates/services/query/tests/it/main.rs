@@ -30,6 +30,7 @@ mod sharing;
 mod snapshots;
 mod subscribe;
 mod subscribe_events;
+mod subscribe_partitions;
 mod subscriptions;
 mod support;
 mod table_topics;

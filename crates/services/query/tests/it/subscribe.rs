@@ -8,7 +8,7 @@ use headwater_serdes::block_on;
 use headwater_testkit::Random;
 
 use crate::bank::{Bank, Connection, Port, record};
-use crate::support::{ORDERS, Server, admin, eventually, options};
+use crate::support::{Server, admin, eventually, options};
 
 const PATIENCE: Duration = Duration::from_secs(90);
 const BALANCES: &str = "SELECT id, balance FROM savings";
@@ -233,6 +233,34 @@ fn a_position_outlasts_compaction_for_its_time_and_is_then_refused() {
 }
 
 #[test]
+fn no_mark_has_a_cut_with_a_gap_although_connect_does_not_answer() {
+    let bank = Bank::start();
+    let (port, mut writer) = (bank.serve(&[]), bank.writer());
+    writer.commit([("savings", 1, Some(10)), ("savings", 2, Some(20)), ("checking", 1, Some(1))]);
+    port.create_views();
+    let queries = [BALANCES, "SELECT * FROM in_savings", "SELECT * FROM in_checking"];
+    let [mut table, mut view, mut unrelated] = queries.map(|query| Client::open(&port, query));
+    assert_eq!([table.next(), view.next(), unrelated.next()], ["+1,10 +2,20", "+30", "+1"]);
+
+    // Another table has taken the name, and has only the account 3.
+    writer.gap = Some("table:public.savings");
+    writer.commit([("savings", 3, Some(5)), ("checking", 1, Some(2))]);
+    assert_eq!(unrelated.next(), "-1 +2");
+    eventually(|| port.connect().rows("SELECT * FROM in_savings"), "35");
+    let second = bank.serve(&[]);
+    let mut late = Client::resume(&second, BALANCES, &table.position);
+    for _ in 0..2 {
+        assert_eq!([table.commit().unwrap(), view.commit().unwrap()], ["", ""]);
+    }
+
+    writer.commit([("savings", 1, None), ("savings", 2, None)]);
+    writer.gap = None;
+    writer.commit([]);
+    assert_eq!([table.next(), late.next()], ["-1,10 -2,20 +3,5"; 2]);
+    assert_eq!(view.next(), "-30 +5");
+}
+
+#[test]
 fn a_subscription_follows_a_replaced_view_only_if_that_keeps_its_columns() {
     let bank = Bank::start();
     let (port, mut writer) = (bank.serve(&[]), bank.writer());
@@ -264,8 +292,11 @@ fn a_subscription_follows_a_replaced_view_only_if_that_keeps_its_columns() {
 
     define("VIEW own AS SELECT balance FROM savings WHERE id = 2");
     own.fails_with("72000 The definition");
+    let mut amount = Client::open(&port, "SELECT amount + 1 FROM total");
+    assert_eq!(amount.next(), "+13");
     define("MATERIALIZED VIEW total AS SELECT sum(balance) AS amount, count(*) FROM savings");
     total.fails_with("72000 The definition");
+    assert_eq!(amount.next(), "-13 +33");
     Client::resume(&port, "SELECT * FROM total", &total.position).fails_with("72000");
 
     let mut total = Client::open(&port, "SELECT * FROM total");
@@ -306,8 +337,6 @@ fn other_queries_are_refused_and_a_client_that_does_not_read_is_ended() {
         );
     }
     connection.refused("SUBSCRIBE (SELECT id FROM savings ORDER BY id)", "0A000 The changes");
-    Server::open(&options(&bank.broker)).client().run(ORDERS);
-    connection.refused("SUBSCRIBE orders", "0A000 SUBSCRIBE cannot follow");
     connection.refused("SUBSCRIBE savings AS OF 'yesterday'", "55000");
 
     writer.commit([("savings", 1, Some(0))]);

@@ -12,20 +12,20 @@ const STAFF: &str = "CREATE TABLE staff (id INT PRIMARY KEY, pay STRING) WITH \
                      INSERT INTO staff VALUES (1, '10'); INSERT INTO staff VALUES (2, 'secret');
                      CREATE MATERIALIZED VIEW pay AS SELECT id, pay FROM staff;";
 
-struct Events<'a> {
+pub struct Events<'a> {
     reply: Reply<'a>,
-    last_id: String,
+    pub last_id: String,
 }
 
 impl<'a> Events<'a> {
     #[track_caller]
-    fn of(reply: Reply<'a>) -> Events<'a> {
+    pub fn of(reply: Reply<'a>) -> Events<'a> {
         assert!(reply.status == 200, "{}", reply.text());
         Events { reply, last_id: String::new() }
     }
 
     /// The name and the data of the next event other than progress.
-    fn next(&mut self) -> String {
+    pub fn next(&mut self) -> String {
         let (began, mut data) = (Instant::now(), String::new());
         while began.elapsed() < Duration::from_secs(90) {
             match self.reply.line().unwrap().split_once(": ") {
@@ -39,13 +39,13 @@ impl<'a> Events<'a> {
     }
 
     #[track_caller]
-    fn fails_with(&mut self, part: &str) {
+    pub fn fails_with(&mut self, part: &str) {
         let event = self.next();
         assert!(event.starts_with("failure") && event.contains(part), "{event}");
     }
 }
 
-fn post<'a>(client: &Client<'a>, path: &str, body: &Value) -> Reply<'a> {
+pub fn post<'a>(client: &Client<'a>, path: &str, body: &Value) -> Reply<'a> {
     client.send("POST", &format!("/sql/subscribe{path}"), body.to_string())
 }
 
@@ -163,11 +163,13 @@ fn a_partitioned_stream_is_followed_through_a_view_with_one_partition() {
 
 #[test]
 fn a_script_shows_a_subscription_as_a_live_table_that_terminate_ends() {
-    let it = Fixture::start(&[("wide", 2)]);
+    let it = Fixture::start(&[("wide", 201)]);
     let client = it.server.client();
     it.run(STAFF);
     it.run("CREATE TABLE wide (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='wide', value_format='JSON');");
-    assert!(client.post("/sql/script", "SUBSCRIBE wide;").text().contains("several partitions"));
+    assert!(
+        client.post("/sql/script", "SUBSCRIBE wide;").text().contains("more than 200 partitions")
+    );
 
     let mut reply = client
         .post("/sql/script", "DEFINE n = '1'; subscribe (SELECT pay FROM pay WHERE id = ${n});");

@@ -1,4 +1,4 @@
-//! Checks that a SELECT computes each row of its result from one row of a table, as SUBSCRIBE needs.
+//! Checks that a SELECT computes each row of its result from one input row, as SUBSCRIBE needs.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::planner::bounds::combinations;
 use crate::value::Row;
 
 impl Select {
-    /// The plan, if its operators read one table and then only filter and project. `text` is the
+    /// The plan, if its operators read one relation and then only filter and project. `text` is the
     /// query, which a refusal proposes as a view.
     pub(crate) fn row_by_row(&self, text: &str) -> Result<&View> {
         let refusal = |message| Error::new(message).with_cause(Condition::Unsupported);
@@ -29,19 +29,24 @@ impl Select {
 
         let Some(view) = self.pipeline.view().filter(is_row_by_row) else {
             return Err(refusal(format!(
-                "SUBSCRIBE can only filter and project one table or view, without LIMIT and the \
-                 current time. Subscribe to a view that does the rest: CREATE MATERIALIZED VIEW \
-                 name AS {text}"
+                "SUBSCRIBE can only filter and project one table, view or stream, without LIMIT \
+                 and the current time. Subscribe to a view that does the rest: CREATE \
+                 MATERIALIZED VIEW name AS {text}"
             )));
         };
         let source = &self.pipeline.source;
         if !self.order.is_empty() {
             Err(refusal("The changes of a subscription have no order. Remove ORDER BY.".to_owned()))
-        } else if source.kind == CollectionKind::Stream || source.window.is_some() {
+        } else if source.kind == CollectionKind::Table && source.window.is_some() {
             Err(refusal(format!(
-                "SUBSCRIBE cannot follow {}, which is a stream or has windows. Use SELECT … EMIT \
-                 CHANGES, or subscribe to a materialized view of it.",
+                "SUBSCRIBE cannot follow {}, which has windows. Use SELECT … EMIT CHANGES.",
                 source.name
+            )))
+        } else if source.kind == CollectionKind::Stream && source.statement.is_empty() {
+            Err(refusal(format!(
+                "SUBSCRIBE cannot follow the topic {}, whose columns can change with each record. \
+                 Declare them with CREATE STREAM.",
+                source.topic
             )))
         } else {
             Ok(view)

@@ -8,7 +8,7 @@ use headwater_schema::binary::avro::{write_bytes, write_long};
 use headwater_topology::{FormatError, InputRecord, Part, RawRecord};
 
 use super::version::write_key;
-use crate::collection::Collection;
+use crate::collection::{Collection, CollectionKind};
 use crate::error::{Condition, Error, Result, ValueError};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
@@ -74,6 +74,7 @@ pub fn copied_record(bytes: &[u8]) -> RawRecord {
 pub struct RowKeys {
     decoder: Decoder,
     migrations: Option<MigrationCheck>,
+    is_stream: bool,
 }
 
 impl RowKeys {
@@ -90,7 +91,8 @@ impl RowKeys {
         let migrations = MigrationCheck::new(&input.source);
         formats[0].reader.notes_migrations = migrations.is_some();
         TopicFormat::note_changed_types(&mut formats, &input.source);
-        Ok(RowKeys { decoder: Decoder::new(input, formats, false)?, migrations })
+        let is_stream = input.source.kind == CollectionKind::Stream;
+        Ok(RowKeys { decoder: Decoder::new(input, formats, false)?, migrations, is_stream })
     }
 
     /// Everything in a table's definition on which its keys depend.
@@ -131,7 +133,7 @@ impl RowKeys {
     /// Reads the used columns of a row into `row`, which must have only NULLs. Returns false if a
     /// query would get no row from the record.
     pub(super) fn read_row(&self, record: &[u8], row: &mut Row) -> Result<bool> {
-        match self.decode(&read_copied(record), row) {
+        match self.decode(0, &read_copied(record), row) {
             Ok(has_row) => Ok(has_row),
             Err(FormatError::Invalid(_)) => Ok(false),
             Err(FormatError::Unavailable(reason)) => Err(Error::unavailable(reason)),
@@ -139,9 +141,9 @@ impl RowKeys {
     }
 
     /// As [`RowKeys::read_row`], but a record that cannot be used is an error.
-    pub(super) fn require_row(&self, record: &[u8]) -> Result<Option<Row>> {
+    pub(super) fn require_row(&self, partition: i32, record: &[u8]) -> Result<Option<Row>> {
         let (record, mut row) = (read_copied(record), Row::new());
-        match self.decode(&record, &mut row) {
+        match self.decode(partition, &record, &mut row) {
             Ok(has_row) => Ok(has_row.then_some(row)),
             Err(FormatError::Invalid(reason)) => {
                 let (offset, topic) = (record.offset, &self.decoder.topic);
@@ -154,10 +156,19 @@ impl RowKeys {
         }
     }
 
-    fn decode(&self, record: &InputRecord<'_>, row: &mut Row) -> Result<bool, FormatError> {
-        let Some(key) = self.usable_key(record)? else { return Ok(false) };
+    fn decode(
+        &self,
+        partition: i32,
+        record: &InputRecord<'_>,
+        row: &mut Row,
+    ) -> Result<bool, FormatError> {
+        let key = match self.is_stream {
+            true => Some(self.decoder.key(record)?),
+            false => self.usable_key(record)?.map(|key| (key, None)),
+        };
+        let Some(key) = key else { return Ok(false) };
         let dictionaries = &mut Dictionaries::default();
-        Ok(self.decoder.row(&(key, None), 0, record, row, dictionaries)?.0.is_some())
+        Ok(self.decoder.row(&key, partition, record, row, dictionaries)?.0.is_some())
     }
 
     /// The sorted keys of the only rows that a query needs of an input, if it lists them.

@@ -1,4 +1,4 @@
-//! Runs a SELECT that only filters and projects on single records of a table's copy.
+//! Runs a SELECT that only filters and projects on single records, in the form of a copy.
 //!
 //! Decoding is separate from the rest, so that many queries can share it.
 
@@ -8,10 +8,12 @@ use std::sync::Arc;
 use super::copied::RowKeys;
 use super::operators::{evaluate, holds};
 use crate::error::{Error, ErrorKind, Result};
+use crate::expr::Expr;
 use crate::expr::eval::Program;
+use crate::format::{Format, FormatSpec};
 use crate::host::Host;
 use crate::plan::Pipeline;
-use crate::plan::view::Operator;
+use crate::plan::view::{Operator, View};
 use crate::planner::Select;
 use crate::value::{Row, Value};
 
@@ -50,6 +52,35 @@ fn index_key<'a>(values: impl Iterator<Item = &'a Value>) -> Row {
     values.map(widened).collect()
 }
 
+/// Describes a query without the columns that it does not use, so that its relation can gain some.
+fn identity(select: &Select, view: &View) -> serde_json::Result<String> {
+    let Pipeline { source, used, .. } = &select.pipeline;
+    let FormatSpec { format, unwrapped, .. } = source.value_format;
+    // Earlier records of another format are read by the positions of all columns.
+    let is_by_name =
+        matches!(format, Format::Json | Format::JsonSr | Format::Avro | Format::Protobuf);
+    let counts = |index: usize| !is_by_name || used.get(index) != Some(&false);
+
+    // The pseudo columns follow the others, and have no declaration.
+    let columns = source.row_columns();
+    let counted = Vec::from_iter((0..used.len()).filter(|index| counts(*index)));
+    let declared = |&index: &usize| columns.get(index).ok_or_else(|| index - columns.len());
+
+    let (mut stages, mut reads_input) = (Vec::new(), true);
+    for operator in &view.operators[1..] {
+        let moved = |expr: &Expr| {
+            let rank = |index| counted.binary_search(&index).ok().filter(|_| reads_input);
+            expr.moved(rank).unwrap_or_else(|| expr.clone())
+        };
+        let is_filter = matches!(operator, Operator::Filter(..));
+        stages.push((is_filter, Vec::from_iter(operator.exprs().into_iter().map(moved))));
+        reads_input &= is_filter;
+    }
+
+    let input = (source.kind, format, unwrapped, Vec::from_iter(counted.iter().map(declared)));
+    serde_json::to_string(&(input, stages, select.postgres_columns()))
+}
+
 impl RowQuery {
     /// Refuses a query that needs more than one row for a row of its result. `text` is its SQL.
     pub fn new(select: &Select, text: &str, host: &Arc<dyn Host>) -> Result<RowQuery> {
@@ -60,8 +91,7 @@ impl RowQuery {
             _ => unreachable!("the query only filters and projects"),
         });
 
-        let parts = (&view.operators, &select.pipeline.source.columns, select.postgres_columns());
-        let identity = serde_json::to_string(&parts)
+        let identity = identity(select, view)
             .map_err(|error| Error::from_cause(ErrorKind::Statement, error))?;
         let pipeline = Pipeline { steps: Vec::new(), ..view.checked_input(&select.pipeline) };
         let (indexed_columns, keys) = select.listed_values(host);
@@ -100,8 +130,8 @@ impl RowReader {
     }
 
     /// The row of a copied record, if it has one.
-    pub fn read(&self, record: &[u8]) -> Result<Option<Row>> {
-        self.rows.require_row(record)
+    pub fn read(&self, partition: usize, record: &[u8]) -> Result<Option<Row>> {
+        self.rows.require_row(partition as i32, record)
     }
 
     pub fn index_key(&self, row: &[Value]) -> Row {

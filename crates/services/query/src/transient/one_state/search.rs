@@ -231,9 +231,9 @@ impl<'a> Search<'a> {
     fn ready<'m>(&self, member: &'m Member<'m>) -> Result<Ready<'m>, Missing> {
         let status = lock(&member.copy.status).clone();
         match status {
-            Status::Ready { topic_id, version } => {
+            Status::Ready { topic_id, versions } => {
                 let relation = Relation { topic_id, cut_topic: member.cut_topic };
-                Ok(Ready { member, relation, version })
+                Ok(Ready { member, relation, version: versions[0].clone() })
             }
             Status::Building => {
                 let build_time = member.copy.began.elapsed();
