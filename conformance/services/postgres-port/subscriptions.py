@@ -1,6 +1,6 @@
-"""Drivers and a browser keep copies of results with SUBSCRIBE, while the database changes, its topics are compacted and the node is killed.
+"""Drivers and a browser keep copies of results with SUBSCRIBE, while the database changes, its topics are compacted and a node of three is killed.
 
-Each client in `subscribers/` prints its whole copy at every mark, and a driver also reconnects after every few marks. The copies
+Each client in `subscribers/` prints its whole copy at every mark, and a driver moves to the next node after every few marks. The copies
 must be results that PostgreSQL has had, in their order.
 """
 import json
@@ -11,6 +11,7 @@ import subprocess
 import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
+from decimal import Decimal
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -88,17 +89,18 @@ class Client:
             index = results.index(copy, index)
 
 
-def commands(node: Node, work: Path) -> dict[str, tuple[str, list[str]]]:
+def commands(nodes: Sequence[Node], work: Path) -> dict[str, tuple[str, list[str]]]:
     [application] = re.findall(r"```js\n(.*?)```", GUIDE.read_text(), re.DOTALL)
     must(application.count("\n") < 50, "the live page has fifty lines")
     (work / "shop.mjs").write_text(application)
 
-    python = [sys.executable, str(HERE / "follow.py"), node.postgresql]
-    jdbc = f"jdbc:postgresql://127.0.0.1:{urlsplit(node.postgresql).port}/postgres?user=postgres"
+    urls = ",".join(node.postgresql for node in nodes)
+    python = [sys.executable, str(HERE / "follow.py"), urls]
+    jdbc = ",".join(f"jdbc:postgresql://127.0.0.1:{urlsplit(node.postgresql).port}/postgres?user=postgres" for node in nodes)
     return {
         "psycopg": (TOTALS, [*python, "cursor", TOTALS]),
         "psycopg-copy": (ORDERS, [*python, "copy", ORDERS]),
-        "node-postgres": (ORDERS, ["node", str(HERE / "follow.js"), node.postgresql, ORDERS]),
+        "node-postgres": (ORDERS, ["node", str(HERE / "follow.js"), urls, ORDERS]),
         "pgjdbc": (TOTALS, ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{CLIENTS}/java/*", str(HERE / "Follow.java"), jdbc, TOTALS]),
         "chromium": (ORDERS, ["node", str(HERE / "page.mjs"), str(work / "shop.mjs")]),
     }
@@ -118,13 +120,41 @@ def compact(node: Node, shop: Shop) -> None:
     wait_for(is_compacted, PATIENCE_S, "the topic is not compacted", every=0.3)
 
 
-def restart_without_copies(node: Node, shop: Shop, work: Path) -> None:
-    """The node then has to find the clients' positions in the topics, as another node would."""
-    node.kill()
-    shop.work(10)
-    [copies] = work.glob("**/sql/copies")
-    copies.rename(work / "lost-copies")
+def restart_without_copies(node: Node) -> None:
+    """The node then has to find the clients' positions in the topics."""
+    [copies] = node.log.parent.glob("**/sql/copies")
+    copies.rename(node.log.with_name("lost-copies"))
     node.start()
+
+
+def swap_table(shop: Shop) -> None:
+    """The new table has other rows, and its changes are streamed at once."""
+    [(publication,)] = shop.connection.execute("SELECT pubname FROM pg_publication")
+    shop.commit("CREATE TABLE next_orders (LIKE orders INCLUDING ALL)",
+                "INSERT INTO next_orders SELECT id + 5, customer, item, amount + 1000 FROM orders",
+                "DROP TABLE orders CASCADE", "ALTER TABLE next_orders RENAME TO orders", f"CREATE VIEW totals AS {VIEW}",
+                f"ALTER PUBLICATION {publication} ADD TABLE orders")
+
+
+def stream_resumes(nodes: Sequence[Node]) -> None:
+    """The positions of so many partitions have more digits than a NUMERIC(38)."""
+    psql(nodes[0].postgresql, "CREATE STREAM clicks (id INT KEY, page STRING) WITH (KAFKA_TOPIC = 'clicks', FORMAT = 'JSON', PARTITIONS = 24)")
+    position: Decimal | None = None
+    for turn, node in enumerate(nodes):
+        keys = [10 * turn + key for key in range(4)]
+        rows = ", ".join(f"({key}, 'home')" for key in keys)
+        output(HEADWATER, "sql", "--url", f"http://{node.id}/sql", "-e", f"INSERT INTO clicks VALUES {rows}")
+        with psycopg.connect(node.postgresql) as connection:
+            connection.execute(f"DECLARE c CURSOR FOR SUBSCRIBE (SELECT id FROM clicks) WITH (PROGRESS, SNAPSHOT {not position}) AS OF %b - 1", [position])
+            received: list[int] = []
+            while True:
+                [(timestamp, is_mark, _, key)] = connection.execute("FETCH 1 c", binary=turn > 0)
+                must(timestamp > (position or 0), f"{timestamp} follows {position}")
+                received += [] if is_mark else [key]
+                if is_mark and len(received) >= len(keys):
+                    break
+            must(sorted(received) == keys, f"the stream gives {received} in turn {turn}")
+            position = timestamp
 
 
 def shell_shows_rows(node: Node) -> None:
@@ -154,36 +184,56 @@ def gap_ends_subscription(node: Node, shop: Shop) -> None:
 
 
 def run(checks: Checks, work: Path) -> None:
-    node = Node(work)
-    node.command.append("--override=log.cleaner.backoff.ms=200")
-    with PostgreSQL() as database, node, ExitStack() as stack:
+    work.mkdir()
+    nodes = [Node(work / str(index)) for index in range(3)]
+    with PostgreSQL() as database, ExitStack() as stack:
+        for node in nodes:
+            node.command += ["--override=log.cleaner.backoff.ms=200", *(["--join", nodes[0].bootstrap] if node is not nodes[0] else [])]
+            stack.enter_context(node)
+        wait_for(lambda: "survives the loss" in nodes[-1].said(), PATIENCE_S, "the cluster is not complete")
+
         url = f"postgresql://postgres@127.0.0.1:{database.port}/postgres"
         shop = Shop(stack.enter_context(psycopg.connect(url, autocommit=True)))
         shop.commit("CREATE TABLE orders (id int PRIMARY KEY, customer text, item text, amount numeric(10, 2))",
                     f"CREATE VIEW totals AS {VIEW}", filling(40))
-        psql(node.postgresql, f"CREATE SOURCE shop FROM '{url}' FOR TABLES (orders)", "CREATE INDEX ON orders (customer)",
+        psql(nodes[0].postgresql, f"CREATE SOURCE shop FROM '{url}' FOR TABLES (orders)", "CREATE INDEX ON orders (customer)",
              f"CREATE MATERIALIZED VIEW totals AS {VIEW}")
-        checks.check("subscribe: the topics are compacted", compact, node, shop)
-        checks.check("subscribe: the shell", shell_shows_rows, node)
+        checks.check("subscribe: the topics are compacted", compact, nodes[0], shop)
+        checks.check("subscribe: the shell", shell_shows_rows, nodes[0])
+        checks.check("subscribe: a stream resumes on each node", stream_resumes, nodes)
 
+        # The node that is killed runs the source, and is the only one that the browser knows.
+        [owner] = wait_for(lambda: list(nodes[0].owners().values()), PATIENCE_S, "the source has no task")
+        [node] = [node for node in nodes if node.id == owner]
         environment = {"NODE_PATH": f"{CLIENTS}/node_modules", "HEADWATER": f"http://{node.id}", "PORT": str(free_port())}
         clients = []
-        for name, (query, command) in commands(node, work).items():
+        for name, (query, command) in commands(nodes, work).items():
             clients.append(Client(work / name, query, command, environment))
             stack.callback(clients[-1].close)
 
-        def all_follow() -> None:
-            for client in clients:
+        def follow(followers: Sequence[Client] = clients) -> None:
+            for client in followers:
                 client.check(shop)
 
-        checks.check("subscribe: all clients get the first rows", all_follow)
+        checks.check("subscribe: all clients get the first rows", follow)
         shop.work(40)
-        checks.check("subscribe: they follow updates and deletions", all_follow)
+        checks.check("subscribe: they follow updates and deletions", follow)
         shop.commit("TRUNCATE orders", filling(4_000))
-        checks.check("subscribe: they follow a TRUNCATE and a large transaction", all_follow)
+        checks.check("subscribe: they follow a TRUNCATE and a large transaction", follow)
         shop.commit("DELETE FROM orders WHERE id > 30")
         shop.work(10)
-        restart_without_copies(node, shop, work)
+        node.kill()
         shop.work(10)
-        checks.check("subscribe: they resume after the node was killed", all_follow)
+        checks.check("subscribe: the drivers continue without a killed node", follow, clients[:-1])
+        restart_without_copies(node)
+        shop.work(10)
+        checks.check("subscribe: the browser resumes when that node is back", follow)
+
+        swap_table(shop)
+        shop.work(20)
+        checks.check("subscribe: no client mixes a table with the one that replaces it", follow)
+        shop.commit("ALTER TABLE orders ADD COLUMN note text", "UPDATE orders SET amount = amount + 1, note = 'new'")
+        psql(node.postgresql, "ALTER SOURCE shop REFRESH", "SELECT note FROM orders")
+        shop.work(10)
+        checks.check("subscribe: they outlast an added column", follow)
         checks.check("subscribe: a gap of the table ends a subscription of its view", gap_ends_subscription, node, shop)

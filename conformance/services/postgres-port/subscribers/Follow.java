@@ -8,14 +8,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.StringJoiner;
 
-/** Keeps a copy of a result with pgjdbc: Follow URL QUERY. See ../subscriptions.py. */
+/** Keeps a copy of a result with pgjdbc: Follow URL,… QUERY. See ../subscriptions.py. */
 public class Follow {
     static final Map<String, Long> result = new HashMap<>();
     static BigDecimal position;
 
     public static void main(String[] arguments) throws Exception {
-        while (true) {
-            try (Connection connection = DriverManager.getConnection(arguments[0])) {
+        String[] urls = arguments[0].split(",");
+        for (int turn = 0; ; turn++) {
+            try (Connection connection = DriverManager.getConnection(urls[turn % urls.length])) {
                 connection.setAutoCommit(false);
                 readSomeCommits(connection, arguments[1].replace("$1", "?"));
             } catch (SQLException error) {

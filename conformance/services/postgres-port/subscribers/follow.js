@@ -1,7 +1,7 @@
-// Keeps a copy of a result with node-postgres: follow.js URL QUERY. See ../subscriptions.py.
+// Keeps a copy of a result with node-postgres: follow.js URL,… QUERY. See ../subscriptions.py.
 const { Client } = require('pg')
 
-const [connectionString, query] = process.argv.slice(2)
+const [urls, query] = [process.argv[2].split(','), process.argv[3]]
 const result = new Map()
 let position = null
 
@@ -26,8 +26,8 @@ async function readSomeCommits(client) {
 }
 
 async function main() {
-  for (;;) {
-    const client = new Client({ connectionString }).on('error', () => {})
+  for (let turn = 0; ; turn++) {
+    const client = new Client({ connectionString: urls[turn % urls.length] }).on('error', () => {})
     await readSomeCommits(client).catch(error => {
       if (error.severity && !/^5[78]/.test(error.code)) throw error
       return new Promise(resolve => setTimeout(resolve, 200))

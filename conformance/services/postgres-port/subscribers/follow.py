@@ -1,4 +1,5 @@
-"""Keeps a copy of a result with psycopg: follow.py URL cursor|copy QUERY. See ../subscriptions.py."""
+"""Keeps a copy of a result with psycopg: follow.py URL,… cursor|copy QUERY. See ../subscriptions.py."""
+import itertools
 import sys
 import time
 from collections import Counter
@@ -8,7 +9,7 @@ from typing import Any
 
 import psycopg
 
-url, method, query = sys.argv[1:]
+urls, method, query = sys.argv[1:]
 
 
 def rows_after(connection: psycopg.Connection[Any], position: Decimal | None) -> Iterator[Sequence[Any]]:
@@ -29,7 +30,7 @@ def rows_after(connection: psycopg.Connection[Any], position: Decimal | None) ->
 
 def main() -> None:
     result, position = Counter[str](), None
-    while True:
+    for url in itertools.cycle(urls.split(",")):
         try:
             with psycopg.connect(url) as connection:
                 rows, pending, marks = rows_after(connection, position), Counter[str](), 0
