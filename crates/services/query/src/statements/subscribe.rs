@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::{self, Parameter};
-use headwater_sql::{DeclaredType, Field, Input, Planned, RowQuery};
+use headwater_sql::{DeclaredType, ErrorPolicy, Field, Input, Planned, RowQuery};
 use tokio::task::block_in_place;
 use tokio::time::{Instant, timeout_at};
 
@@ -24,6 +24,9 @@ pub(crate) struct Plan {
     pub postgres_columns: Vec<Field>,
     pub declared_types: Vec<Option<DeclaredType>>,
     pub host: Arc<QueryHost>,
+    /// Whether the session itself has asked to pass over the unusable records of a stream. The host
+    /// has no such policy, which would also accept a view that lacks rows.
+    pub skips_records: bool,
 }
 
 /// Waits for the build of the relation until `deadline`, if there is one.
@@ -105,6 +108,7 @@ impl Execution<'_> {
             declared_types: select.declared_types,
             columns: select.columns,
             host: Arc::clone(&self.host),
+            skips_records: ErrorPolicy::of_select(&self.properties) == ErrorPolicy::Skip,
         })
     }
 }

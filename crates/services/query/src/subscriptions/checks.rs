@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use headwater_sql::{Collection, Host as _};
+use headwater_sql::Collection;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -87,7 +87,7 @@ impl Checks {
             None => ("login", call.caller.name(), call.caller.groups()),
         };
         let Collection { name, topic, .. } = &plan.input.source;
-        let key = format!("{:?}", (reader, name, topic, plan.host.skips_errors()));
+        let key = format!("{:?}", (reader, name, topic));
 
         let mut all = lock(&self.0);
         Check(all.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {

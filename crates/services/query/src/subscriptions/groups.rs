@@ -42,7 +42,8 @@ pub(super) struct Commit {
 
 /// The commits of one subscriber. They have no gap, and end when it is removed from its feed.
 pub(super) struct Queue {
-    commits: mpsc::Receiver<Commit>,
+    /// Even an empty channel has room for 32 items, so they are boxed.
+    commits: mpsc::Receiver<Box<Commit>>,
     bytes: Arc<AtomicUsize>,
 }
 
@@ -50,12 +51,12 @@ impl Queue {
     pub(super) async fn next(&mut self) -> Option<Commit> {
         let commit = self.commits.recv().await?;
         self.bytes.fetch_sub(commit.bytes, Ordering::Relaxed);
-        Some(commit)
+        Some(*commit)
     }
 }
 
 struct Member {
-    sender: mpsc::Sender<Commit>,
+    sender: mpsc::Sender<Box<Commit>>,
     queued_bytes: Arc<AtomicUsize>,
     /// Its changes of the commit that is being read, and their size.
     pending: (Vec<Arc<Change>>, usize),
@@ -69,7 +70,7 @@ impl Member {
         let (changes, bytes) = std::mem::take(&mut self.pending);
         self.queued_bytes.fetch_add(bytes, Ordering::Relaxed);
         self.sent_at = Instant::now();
-        self.sender.try_send(Commit { point: point.clone(), changes, bytes }).is_ok()
+        self.sender.try_send(Box::new(Commit { point: point.clone(), changes, bytes })).is_ok()
     }
 }
 

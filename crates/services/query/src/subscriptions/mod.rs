@@ -136,7 +136,8 @@ pub(crate) struct Subscription {
     declared_types: Vec<Option<DeclaredType>>,
     pub warnings: Vec<String>,
     sends_progress: bool,
-    batches: mpsc::Receiver<Batch>,
+    /// Even an empty channel has room for 32 items, so they are boxed.
+    batches: mpsc::Receiver<Box<Batch>>,
     task: JoinHandle<Failure>,
 }
 
@@ -186,7 +187,8 @@ impl Subscription {
         let declared_types = plan.declared_types.clone();
         let sends_progress = request.statement.sends_progress;
         let (sender, batches) = mpsc::channel(MAX_QUEUED_BATCHES);
-        let task = tokio::spawn(Subscriber::new(call, request, plan, sender)?.run(registration));
+        let subscriber = Box::new(Subscriber::new(call, request, plan, sender)?);
+        let task = tokio::spawn(subscriber.run(registration));
 
         let warnings = host.take_warnings();
         Ok(Subscription {
@@ -204,7 +206,7 @@ impl Subscription {
     /// Must not be called again after an error. Cancelling it loses nothing.
     pub(crate) async fn next(&mut self) -> Result<Batch> {
         match self.batches.recv().await {
-            Some(batch) => Ok(batch),
+            Some(batch) => Ok(*batch),
             None => Err((&mut self.task)
                 .await
                 .unwrap_or_else(|it| Failure::unavailable(format!("SUBSCRIBE has failed: {it}")))),

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_client::consumer::DiscontinuityKind;
-use headwater_sql::{Collection, ErrorKind, Host as _, QueuedRecord, Row, RowReader, write_copied};
+use headwater_sql::{Collection, ErrorKind, QueuedRecord, Row, RowReader, write_copied};
 use headwater_table_copy::RowChange;
 use tokio::task::block_in_place;
 use tokio::time::Instant;
@@ -177,7 +177,7 @@ impl<'a> Page<'a> {
     }
 
     fn add(&mut self, Fetched { partition, records, position, .. }: &Fetched) -> Result<()> {
-        let (Plan { query, host, .. }, end) = (self.plan, self.goal.end(*partition));
+        let (Plan { query, host, skips_records, .. }, end) = (self.plan, self.goal.end(*partition));
         for record in records.iter().take_while(|record| record.offset() < end) {
             if self.bytes >= PAGE_BYTES {
                 self.ends[*partition] = record.offset();
@@ -186,7 +186,7 @@ impl<'a> Page<'a> {
 
             let row = match self.reader.read(*partition, &copied(record)) {
                 // No later record replaces this one, so it would end every resumption.
-                Err(error) if error.kind == ErrorKind::Statement && host.skips_errors() => {
+                Err(error) if error.kind == ErrorKind::Statement && *skips_records => {
                     host.skipped_records.fetch_add(1, Ordering::Relaxed);
                     None
                 }

@@ -40,7 +40,7 @@ pub(super) struct Subscriber {
     position: Option<Position>,
     /// Whether the client has yet to get the rows at its first position.
     needs_snapshot: bool,
-    sender: mpsc::Sender<Batch>,
+    sender: mpsc::Sender<Box<Batch>>,
 }
 
 impl Subscriber {
@@ -48,7 +48,7 @@ impl Subscriber {
         call: Call,
         request: Request,
         plan: Plan,
-        sender: mpsc::Sender<Batch>,
+        sender: mpsc::Sender<Box<Batch>>,
     ) -> Result<Subscriber> {
         let as_of = request.statement.position(&request.parameters);
         let position = match (&request.last_position, as_of) {
@@ -74,8 +74,8 @@ impl Subscriber {
         })
     }
 
-    /// Returns why the subscription has ended.
-    pub(super) async fn run(mut self, registration: Registration) -> Failure {
+    /// Returns why the subscription has ended. Without the box, its future would have `self` twice.
+    pub(super) async fn run(mut self: Box<Self>, registration: Registration) -> Failure {
         let (server, sender) = (Arc::clone(&self.call.server), self.sender.clone());
         let time_left = self.request.issuer.as_ref().map(TokenIssuer::time_left);
         tokio::select! {
@@ -368,7 +368,7 @@ impl Subscriber {
 
         // A gap does not concern a state that was chosen before it.
         self.require_checks().await?;
-        permit.send(batch);
+        permit.send(Box::new(batch));
         Ok(())
     }
 }

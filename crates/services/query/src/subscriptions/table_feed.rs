@@ -25,6 +25,9 @@ pub(super) fn cut_topic(server: &Server, origin: Origin<'_>) -> String {
     origin.cut_topic.unwrap_or_else(|| copies::source_cut_topic(server, origin.source))
 }
 
+/// A topic's id, and the version of each of its partitions.
+type Versions = ([u8; 16], Arc<[Version]>);
+
 struct Feed<'a> {
     copy: Arc<LocalCopy>,
     audience: &'a mut Audience,
@@ -130,8 +133,8 @@ impl Feed<'_> {
         self.audience.dismiss();
     }
 
-    /// The topic's id and the version of each partition; `None` during a build.
-    fn versions(&self) -> Result<Option<([u8; 16], Arc<[Version]>)>> {
+    /// `None` during a build.
+    fn versions(&self) -> Result<Option<Versions>> {
         let name = &self.copy.table.name;
         match lock(&self.copy.status).clone() {
             Status::Ready { topic_id, versions } => Ok(Some((topic_id, versions))),
