@@ -144,6 +144,8 @@ pub(crate) struct Config {
     pub(crate) standby_replicas: Option<u16>,
     pub(crate) cleanup_delay_ms: u64,
     pub(crate) purge_interval: Duration,
+    /// Whether the instance takes over the expiry of the changelogs of windows.
+    pub(crate) purges_changelogs: bool,
     pub(crate) close_timeout: Duration,
     pub(crate) client_id: String,
     pub(crate) queries: QueryConfig,
@@ -185,6 +187,12 @@ fn invalid(key: &str, value: &str, expected: &str) -> Error {
 struct RemainingProperties(Properties);
 
 impl RemainingProperties {
+    /// A switch that is on by default.
+    fn is_enabled(&mut self, key: &str) -> Result<bool> {
+        let value = self.parsed(key, "true or false", |value| value.to_lowercase().parse().ok())?;
+        Ok(value.unwrap_or(true))
+    }
+
     fn text(&mut self, key: &str) -> Option<String> {
         self.0.remove(key).map(|value| value.trim().to_owned())
     }
@@ -247,6 +255,8 @@ impl Config {
         connection: Connection,
     ) -> Result<Config> {
         let skips_deleted_input = given.keys().any(|key| key.ends_with("auto.offset.reset"));
+        let has_own_expiry = given.contains_key("topic.retention.ms")
+            || given.get("topic.cleanup.policy").is_some_and(|it| !it.contains("delete"));
         let mut unread = RemainingProperties(given);
         unread.fixed("application.id", application_id)?;
         unread.fixed("group.protocol", "streams")?;
@@ -301,11 +311,8 @@ impl Config {
                 .flat_map(|it| it.split(','))
                 .map(|it| it.trim().to_owned())
                 .collect(),
-            checks_state: unread
-                .parsed("state.check.enable", "true or false", |value| {
-                    value.to_lowercase().parse().ok()
-                })?
-                .unwrap_or(true),
+            checks_state: unread.is_enabled("state.check.enable")?,
+            purges_changelogs: unread.is_enabled("changelog.purge.enable")? && !has_own_expiry,
             watermark_idle_timeout: unread.duration("watermark.idle.timeout.ms", 5_000)?,
             max_ahead_ms: unread.at_least("watermark.max.ahead.ms", 0)?,
             upstream: Vec::new(),

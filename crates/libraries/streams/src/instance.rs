@@ -1,6 +1,6 @@
 //! What the threads of one running instance share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
@@ -104,6 +104,8 @@ pub(crate) struct Instance {
     /// For each changelog partition that the application purges, the timestamp from which its
     /// committed store still needs the records.
     pub(crate) changelogs_needed_from: Mutex<BTreeMap<TopicPartition, i64>>,
+    /// The changelogs whose time limit the instance has not been allowed to remove.
+    pub(crate) expiring_changelogs: Mutex<BTreeSet<String>>,
     /// Idle connections to the query listeners of other instances.
     pub(crate) connections: Mutex<BTreeMap<Endpoint, Vec<Incoming>>>,
     metrics: Mutex<Metrics>,
@@ -157,6 +159,7 @@ impl Instance {
             committed_topic_ids: Mutex::default(),
             purgeable: Mutex::default(),
             changelogs_needed_from: Mutex::default(),
+            expiring_changelogs: Mutex::default(),
             connections: Mutex::default(),
             metrics: Mutex::default(),
             failure: Mutex::default(),

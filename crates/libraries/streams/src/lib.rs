@@ -45,6 +45,7 @@
 #![warn(missing_docs)]
 
 mod application;
+mod changelog_expiry;
 mod config;
 mod error;
 mod global;

@@ -222,6 +222,24 @@ impl Context<'_> {
         Ok(())
     }
 
+    /// Handles a record without a key that would have changed a table. That fails the task unless
+    /// the application has chosen to drop such records, or receives those that cannot be used.
+    #[cold]
+    pub fn drop_keyless(&mut self, record: &AnyRecord) -> Result<()> {
+        if self.plan.requires_keys && record.value.is_some() {
+            let reason = || "It has no key, which an aggregation or a table needs.".to_owned();
+            if self.task.unusable.is_none() {
+                return Err(Error::Processor(format!(
+                    "{} Give such records a key with select_key or group_by, or filter them out. \
+                     To drop them as Kafka Streams does, call Builder::drop_null_keys().",
+                    self.describe(record, Cause::NullKey, reason())
+                )));
+            }
+            self.report(record, Cause::NullKey, reason);
+        }
+        self.drop_record()
+    }
+
     /// Returns an accumulator's new aggregate. If the accumulator rejected the record with a
     /// [`Refusal`], reports the record and returns the unchanged aggregate.
     pub fn skip_refusal(&mut self, record: &AnyRecord, result: Option<Value>) -> Option<Value> {

@@ -19,6 +19,7 @@ pub(crate) struct Plan {
     pub global_stores: Vec<StoreSpec>,
     pub subtopologies: Vec<Subtopology>,
     pub uses_watermarks: bool,
+    pub requires_keys: bool,
     pub watermarks: Vec<WatermarkSpec>,
     pub planted: Vec<KafkaStreamsBug>,
 }

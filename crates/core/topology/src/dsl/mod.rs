@@ -55,6 +55,8 @@ impl Builder {
         ];
         let mut graph = Graph::new(application_id);
         graph.infers_watermarks = true;
+        graph.requires_keys = true;
+        graph.may_purge_changelogs = true;
         Builder(RefCell::new(Draft { graph, flows: Vec::new(), default_formats }))
     }
 
@@ -69,6 +71,12 @@ impl Builder {
     /// Kafka Streams does. Much of a backlog is then dropped as late.
     pub fn without_watermarks(&self) {
         self.graph(|graph| graph.infers_watermarks = false);
+    }
+
+    /// Lets aggregations, tables and repartitions drop the records without a key, as Kafka Streams
+    /// does. Otherwise such a record fails an aggregation or a table.
+    pub fn drop_null_keys(&self) {
+        self.graph(|graph| graph.requires_keys = false);
     }
 
     /// Sets the format of a type for the operators that are added from now on.

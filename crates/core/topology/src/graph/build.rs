@@ -56,6 +56,7 @@ impl Graph {
             stores: self.stores.into_iter().map(|store| store.spec).collect(),
             global_stores: self.global_stores,
             uses_watermarks: self.uses_watermarks,
+            requires_keys: self.requires_keys,
             watermarks,
             subtopologies,
             planted: Vec::new(),
@@ -232,7 +233,7 @@ impl Graph {
     }
 
     /// Configures each repartition sink to write its provenance to `carrier`, and to drop records
-    /// with a null key unless a left or outer join is downstream.
+    /// with a null key if the topology allows that and no left or outer join is downstream.
     fn resolve_repartition_sinks(&mut self, carrier: Carrier) {
         let mut reaches = vec![false; self.nodes.len()];
         self.need_null_keys.iter().for_each(|join| reaches[join.0] = true);
@@ -247,7 +248,7 @@ impl Graph {
             reaches[node.id.0] |= node.children.iter().chain(reader).any(|next| reaches[next.0]);
         }
         for (node, mut sink) in std::mem::take(&mut self.repartition_sinks) {
-            sink.drop_null_keys = !reaches[node.0];
+            sink.drop_null_keys = !self.requires_keys && !reaches[node.0];
             sink.carrier = carrier;
             for source in
                 self.sources.iter_mut().filter(|it| Some(it.topic) == self.nodes[node.0].writes)

@@ -176,6 +176,11 @@ pub struct Graph {
     uses_watermarks: bool,
     /// Whether [`Graph::build`] enables watermarks if a window follows a repartition.
     pub(crate) infers_watermarks: bool,
+    /// Whether a record without a key is unusable for an aggregation or a table, and is kept by a
+    /// repartition. Otherwise they drop it.
+    pub(crate) requires_keys: bool,
+    /// Whether the runtime may take over the expiry of the changelogs of windows.
+    pub(crate) may_purge_changelogs: bool,
     /// Whether windows follow watermarks even if their records were not repartitioned.
     always_uses_watermarks: bool,
     default_partitions: Option<i32>,
@@ -326,6 +331,7 @@ fn new_spec(options: &Materialized, layout: Layout, formats: Formats) -> StoreSp
         follows_watermarks: false,
         join_margin_ms: 0,
         purges_changelog: options.purges_changelog && matches!(layout, Layout::Segmented(_)),
+        may_purge_changelog: false,
     }
 }
 

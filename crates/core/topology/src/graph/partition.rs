@@ -83,7 +83,11 @@ impl Graph {
             }
             for (store, _) in users.iter().filter(|(_, node)| has(**node)) {
                 part.stores.push(*store);
-                self.stores[*store].spec.subtopology = Some(id);
+                let draft = &mut self.stores[*store];
+                draft.spec.subtopology = Some(id);
+                draft.spec.may_purge_changelog = self.may_purge_changelogs
+                    && matches!(draft.spec.layout, Layout::Segmented(_))
+                    && draft.options.has_default_expiry();
                 part.changelog_topics.extend(self.changelog_topic(*store));
             }
             part.copartition_groups = copartitioned

@@ -22,14 +22,14 @@ pub(crate) struct Aggregator {
 
 impl Aggregator {
     /// Serializes the record's key, and calls `work` with it and the aggregation's result table
-    /// node. Drops a record without a key.
+    /// node. A record without a key goes to [`Context::drop_keyless`].
     pub fn with_key(
         &self,
         cx: &mut Context<'_>,
         record: &AnyRecord,
         work: impl FnOnce(&mut Context<'_>, &Node, &mut StoreKey) -> Result<()>,
     ) -> Result<()> {
-        let Some(key) = &record.key else { return cx.drop_record() };
+        let Some(key) = &record.key else { return cx.drop_keyless(record) };
         let table = cx.plan.node(self.table);
         cx.with_buffer(|cx, buffer| {
             cx.store(table.table_store()).spec.fill_key(key.as_any(), buffer)?;

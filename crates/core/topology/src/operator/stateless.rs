@@ -20,8 +20,7 @@ pub(crate) struct Sink {
     pub partitioner: Option<RecordFn<u32>>,
     /// The number of trailing key bytes that are ignored when choosing the partition.
     pub key_suffix: usize,
-    /// Whether to drop records with a null key. Set for a repartition topic unless a join
-    /// downstream needs them.
+    /// Whether to drop records with a null key, which only a repartition may do.
     pub drop_null_keys: bool,
     pub carrier: Carrier,
 }

@@ -17,7 +17,7 @@ pub(crate) struct TableSource;
 
 impl Operator for TableSource {
     fn process(&self, cx: &mut Context<'_>, node: &Node, mut record: AnyRecord) -> Result<()> {
-        let Some(key) = &record.key else { return cx.drop_record() };
+        let Some(key) = &record.key else { return cx.drop_keyless(&record) };
         if node.store.is_some() && cx.needs_old(node) {
             record.old = cx.lookup(node.id, key, LATEST)?.map(|row| row.value);
         }
@@ -31,7 +31,7 @@ pub(crate) struct FilteredTableSource(pub RowFn<bool>);
 
 impl Operator for FilteredTableSource {
     fn process(&self, cx: &mut Context<'_>, node: &Node, mut record: AnyRecord) -> Result<()> {
-        let Some(key) = &record.key else { return cx.drop_record() };
+        let Some(key) = &record.key else { return cx.drop_keyless(&record) };
         record.value.take_if(|value| !(self.0)(key, value));
         if record.value.is_none() && cx.lookup(node.id, key, LATEST)?.is_none() {
             return Ok(());

@@ -84,9 +84,9 @@ impl Materialized {
         Materialized { history_ms: Some(to_ms(history)), ..self }
     }
 
-    /// For a store with windows: makes the application delete the changelog's records as the store
-    /// expires them. Otherwise the broker deletes them by its clock, and with them the state of
-    /// records whose timestamps are older than the retention.
+    /// For a store with windows: creates the changelog without a time limit. The application
+    /// deletes its records as the store expires them. Without this option, an instance removes the
+    /// limit itself, for which it needs ALTER_CONFIGS on the changelog.
     #[must_use]
     pub fn purge_changelog(self) -> Self {
         Materialized { purges_changelog: true, ..self }
@@ -97,6 +97,14 @@ impl Materialized {
     pub fn changelog_config(mut self, name: &str, value: &str) -> Self {
         self.changelog_configs.insert(name.to_owned(), value.to_owned());
         self
+    }
+
+    /// Whether the options leave open when the records of a changelog with windows are deleted.
+    pub(crate) fn has_default_expiry(&self) -> bool {
+        let configs = &self.changelog_configs;
+        !self.purges_changelog
+            && !configs.contains_key("retention.ms")
+            && configs.get("cleanup.policy").is_none_or(|policy| policy.contains("delete"))
     }
 
     /// Copies these store options for an operator's internal store, with `suffix` appended to the
@@ -168,6 +176,7 @@ pub struct StoreSpec {
     pub(crate) join_margin_ms: i64,
     /// Whether the application deletes expired changelog records, instead of the broker.
     pub(crate) purges_changelog: bool,
+    pub(crate) may_purge_changelog: bool,
 }
 
 impl std::fmt::Debug for StoreSpec {
@@ -186,6 +195,12 @@ impl StoreSpec {
             Layout::Segmented(Segmented { shape: Shape::Window { .. }, .. }) => StoreKind::Window,
             Layout::Segmented(Segmented { shape: Shape::Session, .. }) => StoreKind::Session,
         }
+    }
+
+    /// The changelog, if the topology declares it with a time limit that the application has not
+    /// chosen. The runtime should remove that limit, and delete the expired records itself.
+    pub fn changelog_with_default_expiry(&self) -> Option<&String> {
+        self.changelog.as_ref().filter(|_| self.may_purge_changelog)
     }
 
     /// Serializes a key, without a window. The result also determines the key's partition.

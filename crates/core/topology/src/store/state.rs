@@ -125,7 +125,7 @@ impl State {
 
     pub fn changelog_needed_from(&self) -> Option<i64> {
         let time = self.writer.expired_before - CHANGELOG_MARGIN_MS;
-        (self.spec.purges_changelog && time > 0).then_some(time)
+        ((self.spec.purges_changelog || self.spec.may_purge_changelog) && time > 0).then_some(time)
     }
 
     pub fn is_cached(&self) -> bool {

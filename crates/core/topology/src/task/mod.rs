@@ -490,9 +490,9 @@ impl Task {
         self.state.late_records
     }
 
-    /// For a store with [`Materialized::purge_changelog`](crate::Materialized::purge_changelog):
-    /// the timestamp before which its changelog's records are no longer needed once the task has
-    /// committed. `index` is that of [`Task::store`].
+    /// For a store whose changelog the application may purge: the timestamp before which its
+    /// records are no longer needed once the task has committed. `index` is that of
+    /// [`Task::store`].
     pub fn changelog_needed_from(&self, index: usize) -> Option<i64> {
         self.state.stores[index].changelog_needed_from()
     }

@@ -4,6 +4,7 @@ mod generate;
 mod joins;
 mod kafka_streams;
 mod mistakes;
+mod null_keys;
 mod prefixes;
 mod processors;
 mod script;

@@ -118,6 +118,7 @@ enum Defined<'a> {
 pub fn build(definitions: &[String]) -> Topology {
     let app = Builder::new("app");
     app.without_watermarks();
+    app.drop_null_keys();
     let mut defined = BTreeMap::new();
     // Track which streams have changed keys, to reproduce the automatic repartition that Kafka
     // Streams inserts before a join with a table.

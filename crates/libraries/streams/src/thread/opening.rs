@@ -15,6 +15,7 @@ use headwater_topology::{Order, ReadStore as _, StoreSpec};
 
 use super::AbortOnDrop;
 use super::fencing::fence_former_members;
+use crate::changelog_expiry;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
 use crate::lookup::{self, LogRanges, Topics};
@@ -125,6 +126,10 @@ async fn look_up(
             ));
         }
     }
+
+    let active = tasks.iter().filter(|(_, role)| *role == Role::Active);
+    let stores = active.flat_map(|&(id, _)| store_specs(instance, id));
+    changelog_expiry::take_over(instance, admin, stores).await?;
 
     // A query for a key must find its partition as soon as the task runs.
     let count = |it: &TopicPartition| Some((it.topic.clone(), topics.get(&it.topic)?.partitions));

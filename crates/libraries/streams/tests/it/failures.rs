@@ -85,6 +85,30 @@ async fn input_that_was_deleted_unread_fails_the_application_until_it_names_a_re
 }
 
 #[tokio::test]
+async fn a_record_without_a_key_fails_an_aggregation_until_the_topology_drops_it() {
+    let counter = |drops: bool| {
+        let app = Builder::new("app");
+        if drops {
+            app.drop_null_keys();
+        }
+        app.stream(&text_topic("lines")).group_by_key().count("words");
+        app.build().unwrap()
+    };
+    let cluster = Cluster::start(&[("lines", 1)]);
+    cluster.write([Record::new("lines", "keyless")]).await;
+    cluster.write_lines(&["keyed"]).await;
+
+    let running = cluster.application(counter(false)).start().await.unwrap();
+    let error = within_limit(running.until_stopped()).await.unwrap_err().to_string();
+    assert!(error.contains("offset 0 of lines-0") && error.contains("drop_null_keys"), "{error}");
+    assert_eq!(cluster.committed("lines").await, 0);
+
+    let running = cluster.application(counter(true)).start().await.unwrap();
+    eventually(2, async || cluster.committed("lines").await).await;
+    assert_eq!(count_of(&running, "keyed").await, Some(1));
+}
+
+#[tokio::test]
 async fn a_bad_record_goes_to_the_dead_letter_topic_with_kafka_streams_headers() {
     let cluster = with_a_bad_record().await;
     let application = cluster.application(copy()).exactly_once();

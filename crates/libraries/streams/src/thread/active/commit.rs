@@ -10,9 +10,9 @@ use headwater_topology::Environment;
 use super::{ActiveTask, guarded};
 use crate::error::Result;
 use crate::instance::Instance;
-use crate::lookup;
 use crate::thread::cuts::Cuts;
 use crate::thread::output::Output;
+use crate::{changelog_expiry, lookup};
 
 /// The longest [`ActiveTask::backlog_interval`]. It is well below the default transaction timeout.
 const MAX_BACKLOG_INTERVAL: Duration = Duration::from_secs(3);
@@ -55,6 +55,11 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<Offsets> {
+        if self.task.commit_needed() {
+            let stream_time = self.task.metrics().stream_time;
+            changelog_expiry::check(instance, self.id.subtopology, stream_time)?;
+        }
+
         // Do not flush a task that has not run yet: flushing starts its processors, which may write
         // state or need a global table.
         if self.has_run {
@@ -130,8 +135,10 @@ impl ActiveTask {
 
         let stores = &instance.topology.subtopologies()[self.id.subtopology].stores;
         for (index, store) in stores.iter().enumerate() {
+            let store = &instance.topology.stores()[*store];
             if let Some(time) = self.task.changelog_needed_from(index)
-                && let Some(topic) = &instance.topology.stores()[*store].changelog
+                && let Some(topic) = &store.changelog
+                && !changelog_expiry::is_left_to_brokers(instance, store)
             {
                 let partition = lookup::partition(topic, self.id.partition);
                 lock(&instance.changelogs_needed_from).insert(partition, time);
