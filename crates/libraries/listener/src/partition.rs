@@ -71,12 +71,14 @@ pub(crate) struct Partition {
     /// Whether fetching is paused until the records in progress are finished, because the log was
     /// truncated or recreated and reuses their offsets.
     pub is_draining: bool,
+    /// Whether any of its records were read. Until then it only follows the consumer's position.
+    pub has_read: bool,
     topic_id: Uuid,
     /// Each leader epoch that was read, with its first offset.
     epochs: Vec<(i32, i64)>,
     /// The last offset that was committed, or where this member started to read.
     pub committed: i64,
-    /// The offset after the last record that was read.
+    /// The offset after the last record that was read, or after the markers that follow it.
     pub end: i64,
     queues: HashMap<QueueKey, Queue>,
     /// The keys of the record queues that have waiting records and that no worker is processing.
@@ -103,6 +105,7 @@ impl Partition {
             shared,
             is_paused: false,
             is_draining: false,
+            has_read: false,
             topic_id,
             epochs: Vec::new(),
             committed: offset,
@@ -117,6 +120,7 @@ impl Partition {
 
     /// Queues records in the order of their offsets.
     pub fn extend(&mut self, records: impl Iterator<Item = Arc<ConsumerRecord>>, by_key: bool) {
+        self.has_read = true;
         let mut records = records.inspect(|record| {
             if self.epochs.last().is_none_or(|(epoch, _)| *epoch != record.leader_epoch) {
                 self.epochs.push((record.leader_epoch, record.offset));
@@ -139,6 +143,20 @@ impl Partition {
                 queue.waiting.extend(&mut records);
             }
         }
+    }
+
+    /// If all records are finished, also finishes the offsets up to the consumer's `position`. They
+    /// have only markers and aborted records, whose later deletion must not look like a loss.
+    pub fn pass_to(&mut self, position: LogPosition) {
+        if self.is_draining || !self.queues.is_empty() || position.offset <= self.end {
+            return;
+        }
+
+        if self.epochs.last().is_none_or(|(epoch, _)| *epoch != position.leader_epoch) {
+            self.epochs.push((position.leader_epoch, self.end));
+        }
+        (self.topic_id, self.end) = (position.topic_id, position.offset);
+        self.shared.started_to.store(position.offset, Ordering::Relaxed);
     }
 
     /// Takes the waiting records of an idle queue as the next job for a worker. `None` if no queue

@@ -3,6 +3,7 @@
 //! keeps polling while workers retry, so that a long back-off does not get it removed from its
 //! group.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -26,6 +27,8 @@ use crate::worker::{self, Context};
 /// The interval between commits, which is also the longest time that a handler's output waits to be
 /// produced.
 const COMMIT_INTERVAL: Duration = Duration::from_millis(100);
+/// The interval at which an idle stage looks for markers and aborted records to commit past.
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) struct Stage<H> {
     context: Arc<Context<H>>,
@@ -34,6 +37,8 @@ pub(crate) struct Stage<H> {
     /// `None` unless the application has given `auto.offset.reset`.
     reset_policy: Option<ResetPolicy>,
     committer: Committer,
+    /// The partitions that this member owns and has not begun to give up.
+    assigned: BTreeSet<TopicPartition>,
     partitions: Partitions,
     workers: JoinSet<Job>,
     pool: RecordPool,
@@ -57,6 +62,7 @@ impl<H: Handler> Stage<H> {
             consumer,
             reset_policy,
             committer,
+            assigned: BTreeSet::new(),
             partitions: Partitions::new(),
             workers: JoinSet::new(),
             pool: RecordPool::default(),
@@ -74,16 +80,14 @@ impl<H: Handler> Stage<H> {
             tokio::select! {
                 biased;
                 changed = shutdown.changed() => if changed.is_err() { break },
-                _ = commits.tick(), if !is_idle => {
-                    self.committer.commit(&self.consumer, &mut self.partitions).await?;
-                }
+                _ = commits.tick(), if !is_idle => self.commit().await?,
                 Some(job) = self.workers.join_next() => {
                     self.end_job(job)?;
                     while let Some(job) = self.workers.try_join_next() {
                         self.end_job(job)?;
                     }
                 }
-                event = self.consumer.next_event() => self.on_event(event).await?,
+                event = self.consumer.poll_event(IDLE_INTERVAL) => self.on_event(event).await?,
             }
             self.start_jobs().await?;
             self.apply_back_pressure().await?;
@@ -96,16 +100,21 @@ impl<H: Handler> Stage<H> {
 
     async fn on_event(&mut self, event: Result<ConsumerEvent>) -> Result<()> {
         match event {
+            Ok(ConsumerEvent::Records(batch)) if batch.is_empty() => self.pass_markers().await?,
             Ok(ConsumerEvent::Records(batch)) => {
                 self.add_partitions(&batch).await?;
                 self.enqueue(&batch);
             }
-            Ok(ConsumerEvent::Assigned(_)) => {}
+            Ok(ConsumerEvent::Assigned(names)) => self.assigned.extend(names),
             Ok(ConsumerEvent::Revoking(names)) => self.give_up(&names, true).await?,
             Ok(ConsumerEvent::Lost(names)) => self.give_up(&names, false).await?,
             Err(error) if error.retriable() => tracing::warn!(%error, "cannot poll; retrying"),
             Err(error) => match error.discontinuity() {
                 Some(found) if self.continues_after(found) => self.continue_after(found).await?,
+                Some(found) if self.reset_policy.is_none() => {
+                    tracing::error!("{found}; to go on, set auto.offset.reset to earliest");
+                    return Err(error);
+                }
                 _ => return Err(error),
             },
         }
@@ -113,9 +122,7 @@ impl<H: Handler> Stage<H> {
     }
 
     fn continues_after(&self, found: &Discontinuity) -> bool {
-        // A commit names the offset after a record, which can be that of a transaction's marker.
-        let has_lost_records = found.kind == DiscontinuityKind::RecordsDeleted
-            && found.resume_at.offset - found.position.offset > 1;
+        let has_lost_records = found.kind == DiscontinuityKind::RecordsDeleted;
         self.reset_policy.map_or(!has_lost_records, |policy| policy != ResetPolicy::None)
     }
 
@@ -135,16 +142,33 @@ impl<H: Handler> Stage<H> {
         }
     }
 
-    /// Starts tracking each partition in this polled batch that is not tracked yet.
+    async fn commit(&mut self) -> Result<()> {
+        self.pass_markers().await?;
+        self.committer.commit(&self.consumer, &mut self.partitions).await
+    }
+
+    /// Lets the next commit include the offsets that the consumer has passed without a record.
+    async fn pass_markers(&mut self) -> Result<()> {
+        for (name, position) in self.consumer.positions().await? {
+            if self.assigned.contains(&name) {
+                let position = LogPosition::from(&position);
+                let unread = || Partition::starting_at(position.topic_id, 0);
+                self.partitions.entry(name).or_insert_with(unread).pass_to(position);
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts tracking each partition of which this polled batch has the first records.
     async fn add_partitions(&mut self, batch: &Batch) -> Result<()> {
         let mut previous = None;
-        let mut new = Vec::new();
+        let mut new = BTreeMap::new();
         for record in batch.records() {
             let name = (record.partition, record.topic);
             if previous.replace(name) != Some(name)
-                && !self.partitions.contains_key(&record.place())
+                && self.partitions.get(&record.place()).is_none_or(|it| !it.has_read)
             {
-                new.push((record.place(), record.offset()));
+                new.entry(record.place()).or_insert(record.offset());
             }
         }
         if !new.is_empty() {
@@ -152,9 +176,9 @@ impl<H: Handler> Stage<H> {
             for (name, offset) in new {
                 let topic_id =
                     positions.get(&name).map_or(Uuid::ZERO, |it| LogPosition::from(it).topic_id);
-                self.partitions
-                    .entry(name)
-                    .or_insert_with(|| Partition::starting_at(topic_id, offset));
+                if self.partitions.get(&name).is_none_or(|it| !it.is_draining) {
+                    self.partitions.insert(name, Partition::starting_at(topic_id, offset));
+                }
             }
         }
         Ok(())
@@ -227,11 +251,12 @@ impl<H: Handler> Stage<H> {
             self.end_job(job)?;
         }
         if can_commit {
-            self.committer.commit(&self.consumer, &mut self.partitions).await?;
+            self.commit().await?;
             if self.context.policy.guarantee == Guarantee::AtMostOnce {
                 self.return_unstarted(names).await?;
             }
         }
+        self.assigned.retain(|name| !names.contains(name));
         self.partitions.retain(|name, _| !names.contains(name));
         Ok(())
     }

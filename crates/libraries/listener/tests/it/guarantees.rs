@@ -168,8 +168,8 @@ async fn records_that_were_deleted_unread_stop_the_listener_until_it_names_a_res
     until(async || cluster.committed().await == 1).await;
     running.shutdown().await.unwrap();
 
-    cluster.produce_values(&["deleted", "deleted", "kept"]).await;
-    cluster.delete_records_before(3).await;
+    cluster.produce_values(&["deleted", "kept"]).await;
+    cluster.delete_records_before(2).await;
     let running = copier(&cluster, &calls, "").await;
     let error = running.until(tokio::time::sleep(Duration::from_secs(60))).await.unwrap_err();
     assert!(error.discontinuity().is_some(), "{error}");
@@ -178,7 +178,37 @@ async fn records_that_were_deleted_unread_stop_the_listener_until_it_names_a_res
     let copy = |it: Message<String>| async { Ok(Record::new("out", it.value.unwrap())) };
     let listener = cluster.listener().set("auto.offset.reset", "earliest");
     let running = listener.start(TEXT, copy).await.unwrap();
-    until(async || cluster.committed().await == 4).await;
+    until(async || cluster.committed().await == 3).await;
     running.shutdown().await.unwrap();
     assert_eq!(copied(&cluster, 2).await, ["read", "kept"]);
+}
+
+#[tokio::test]
+async fn deleted_markers_and_aborted_records_do_not_stop_the_listener() {
+    for guarantee in [Guarantee::AtMostOnce, Guarantee::AtLeastOnce, Guarantee::ExactlyOnce] {
+        let (cluster, calls) = (Cluster::new(1), Calls::default());
+        let start = async || {
+            let calls = calls.clone();
+            let handler = move |it: Message<String>| {
+                calls.push(it.value.unwrap());
+                async { Ok(()) }
+            };
+            cluster.listener().guarantee(guarantee).start(TEXT, handler).await.unwrap()
+        };
+
+        // The second instance gets no record of the partition.
+        for (value, commits, end) in [("read", true, 2), ("aborted", false, 4)] {
+            let running = start().await;
+            cluster.transact(value, commits).await;
+            until(async || cluster.committed().await == end).await;
+            running.shutdown().await.unwrap();
+            cluster.delete_records_before(end).await;
+        }
+
+        cluster.produce_values(&["next"]).await;
+        let running = start().await;
+        calls.wait_for(2).await;
+        running.shutdown().await.unwrap();
+        assert_eq!(calls.all(), ["read", "next"]);
+    }
 }

@@ -62,6 +62,16 @@ impl Cluster {
             .await;
     }
 
+    /// Writes a value to the topic `t` in a transaction of its own.
+    pub async fn transact(&self, value: &str, commits: bool) {
+        let builder = SharedProducer::builder(self.0.bootstrap_servers());
+        let mut producer = builder.build_transactional("writer").await.unwrap();
+        let transaction = producer.begin().await.unwrap();
+        transaction.send(Record::new("t", value)).await.unwrap();
+        if commits { transaction.commit().await } else { transaction.abort().await }.unwrap();
+        producer.close().await;
+    }
+
     /// The first `count` committed records of a topic.
     pub async fn read(&self, topic: &str, count: usize) -> Vec<ConsumerRecord> {
         let builder = SharedConsumer::builder(self.0.bootstrap_servers())
