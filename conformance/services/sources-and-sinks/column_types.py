@@ -86,7 +86,7 @@ def a_column_of_a_view_cannot_return_with_another_type(node: Node, _shop: Shop) 
     eventually(lambda: node.refuses("CREATE OR REPLACE MATERIALIZED VIEW again AS SELECT id, 1 AS x FROM computed;", "An earlier definition"), WAIT_S, 0.5)
 
 
-def an_unstorable_value_becomes_null_and_a_gap(node: Node, shop: Shop) -> None:
+def an_unstorable_value_stops_a_sink_until_null_is_accepted(node: Node, shop: Shop) -> None:
     file, query = node.directory / "endless.db", "SELECT id, coalesce(day, 'none') FROM"
 
     def in_sqlite() -> Rows:
@@ -97,6 +97,7 @@ def an_unstorable_value_becomes_null_and_a_gap(node: Node, shop: Shop) -> None:
         mysql.sql(binlog_source.SCHEMA)
         node.sql(f"CREATE SINK file FROM endless INTO 'sqlite:{file}'; CREATE SINK my FROM endless INTO {binlog_source.reports_url(mysql)};")
         for sink in ["file", "my"]:
+            node.accept_changed_values(sink)
             node.shows(f"DESCRIBE SINK {sink};", "gets NULL")
 
         shop.sql("UPDATE endless SET day = '2026-01-02' WHERE id = 1")
@@ -105,14 +106,20 @@ def an_unstorable_value_becomes_null_and_a_gap(node: Node, shop: Shop) -> None:
         must_become_equal(lambda: mysql.sql(f"{query} reports.endless"), expected)
 
 
-def a_far_date_is_copied_and_no_json_stops_a_sink(node: Node, shop: Shop) -> None:
-    shop.sql(r"""CREATE TABLE far (id INT PRIMARY KEY, day DATE, at TIMESTAMP, instant TIMESTAMPTZ, body JSON);
-                 INSERT INTO far VALUES (1, '5874897-12-31', '12000-02-29 01:02:03.000004', '10000-01-01 00:00+00', '"\u0000"')""")
+def far_dates_and_the_text_of_json_are_copied(node: Node, shop: Shop) -> None:
+    shop.sql(r"""CREATE TABLE far (id INT PRIMARY KEY, day DATE, at TIMESTAMP, instant TIMESTAMPTZ, body JSON, bodies JSON[], parsed JSONB);
+                 INSERT INTO far VALUES (1, '5874897-12-31', '12000-02-29 01:02:03.000004', '10000-01-01 00:00+00',
+                                         '{"b":  "\u0000", "a": 1, "a": 1.0e1}', ARRAY['[1,2]'::json], '[1,2]')""")
     addition = "ALTER SOURCE shop ADD TABLES (far);"
     shop.sql(node.advice(addition))
     node.sql(f"{addition} CREATE SINK far FROM far INTO {shop.url('writer')};")
-    shop.must_equal("SELECT id, day, at, instant FROM writer.far", "SELECT id, day, at, instant FROM far")
-    node.shows("DESCRIBE SINK far;", "gets NULL")
+    query = "SELECT id, day, at, instant, body, bodies, pg_typeof(parsed) FROM"
+    shop.must_equal(f"{query} writer.far", f"{query} far")
+
+    # An earlier release has created such a column as JSONB, and an index can depend on that.
+    shop.sql("ALTER TABLE writer.far ALTER body TYPE JSONB USING NULL; CREATE INDEX ON writer.far USING gin (body)")
+    shop.sql("ALTER TABLE far ADD n INT; UPDATE far SET body = '1', n = 1")
+    shop.must_equal("SELECT body, n FROM writer.far", "SELECT body, n FROM far")
 
 
 def neither_a_value_nor_a_name_stops_the_source(node: Node, shop: Shop) -> None:
@@ -127,10 +134,15 @@ def neither_a_value_nor_a_name_stops_the_source(node: Node, shop: Shop) -> None:
     shop.sql("UPDATE odd SET total = 2, sizes = '{2}' WHERE id = 2")
     shop.must_equal("SELECT id, total, sizes, имя, код FROM writer.odd", "SELECT * FROM odd")
 
+    shop.sql("UPDATE odd SET код = '__debezium_unavailable_value' WHERE id = 2")
+    node.shows("SHOW SOURCES;", "equal the marker")
+    shop.sql("UPDATE odd SET код = 'd' WHERE id = 2")
+    shop.must_equal("SELECT id, код FROM writer.odd", "SELECT id, код FROM odd")
+
 
 STEPS = [a_url_can_have_another_spelling, unchanged_and_widened_types_stop_no_view, another_type_stops_only_the_views_that_use_the_column,
          a_key_gets_another_type, a_formerly_generated_column_is_captured, a_column_of_a_view_cannot_return_with_another_type,
-         an_unstorable_value_becomes_null_and_a_gap, a_far_date_is_copied_and_no_json_stops_a_sink, neither_a_value_nor_a_name_stops_the_source]
+         an_unstorable_value_stops_a_sink_until_null_is_accepted, far_dates_and_the_text_of_json_are_copied, neither_a_value_nor_a_name_stops_the_source]
 
 
 def run(checks: Checks, work: Path) -> None:

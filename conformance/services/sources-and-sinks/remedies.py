@@ -125,6 +125,7 @@ def a_value_does_not_fit_the_destination(it: Pipeline) -> None:
     it.node.sql(f"CREATE SINK file FROM days INTO 'sqlite:{it.node.directory / 'days.db'}';")
     it.sql("INSERT INTO days VALUES (2, 'infinity')")
     it.node.refuses("ALTER SINK file ACKNOWLEDGE GAP 'none';", "has no gap none")
+    it.node.accept_changed_values("file")
     it.node.run_remedy("DESCRIBE SINK file;", "gets NULL")
     it.node.must_become_healthy()
 

@@ -97,6 +97,11 @@ class Node(connect.Node):
         must(remedy and "headwater connectors" not in problem, f"the remedy is no statement: {problem}")
         self.sql(" ".join(remedy))
 
+    def accept_changed_values(self, sink: str) -> None:
+        """Waits until a sink has stopped at a value that it cannot store, and gives it the setting that it names."""
+        self.shows(f"DESCRIBE SINK {sink};", f"set headwater.accept.changed.values=true for the connector {sink}")
+        self.request("PATCH", f"/connect/connectors/{sink}/config", {"headwater.accept.changed.values": "true"})
+
     def reported(self, field: str) -> list[Any]:
         return [item for service in self.request("GET", "/platform")["services"] for item in service[field]]
 

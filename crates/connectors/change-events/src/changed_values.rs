@@ -13,6 +13,7 @@ use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::definitions::FailureMode;
 use crate::settings::CommonSettings;
+use crate::unavailable::UnavailableValue;
 
 /// The setting with which a user accepts the losses that have no setting of their own.
 pub const ACCEPT_FAILURES: &str = "event.converting.failure.handling.mode=warn";
@@ -35,10 +36,18 @@ const NULL_IN_KEY: ValueLoss = ValueLoss {
     acceptance: ACCEPT_FAILURES,
 };
 
+const EQUALS_MARKER: ValueLoss = ValueLoss {
+    effect: "equal the marker for an unavailable value, which sinks do not write",
+    remedy: "Change those values.",
+    acceptance: ACCEPT_FAILURES,
+};
+
 /// The treatment of one table's values.
 pub struct ChangedValues {
     table: String,
     failures: Option<FailureMode>,
+    /// `None` for a table without a key, whose rows sinks append with all their values.
+    marker: Option<UnavailableValue>,
     skips_rows: bool,
     is_owned: bool,
     context: Context,
@@ -48,12 +57,14 @@ impl ChangedValues {
     pub fn new(
         table: &dyn Display,
         has_key: bool,
+        marker: &UnavailableValue,
         settings: &CommonSettings,
         context: &Context,
     ) -> Self {
         let table = table.to_string();
         Self {
             failures: settings.conversion_failures,
+            marker: has_key.then(|| UnavailableValue::new(marker.bytes.clone())),
             skips_rows: has_key && settings.skips_rows && settings.may_read_whole(&table),
             is_owned: settings.is_owned,
             context: context.clone(),
@@ -93,10 +104,24 @@ impl ChangedValues {
     /// Handles NULL in a column of the unique index that is the key of the table's events.
     #[cold]
     pub fn null_in_key(&self, column: &str) -> Result<()> {
-        if self.failures.is_none_or(|mode| mode == FailureMode::Fail) {
-            return Err(self.refuse(column, NULL_IN_KEY));
+        self.refuse_unless_accepted(column, NULL_IN_KEY)
+    }
+
+    /// Handles a value of the database that sinks would take for the marker of an unchanged one.
+    pub fn check_marker(&self, column: &str, value: &Value) -> Result<()> {
+        match &self.marker {
+            Some(marker) if marker.matches(value) => {
+                self.refuse_unless_accepted(column, EQUALS_MARKER)
+            }
+            _ => Ok(()),
         }
-        self.accept(column, NULL_IN_KEY);
+    }
+
+    fn refuse_unless_accepted(&self, column: &str, loss: ValueLoss) -> Result<()> {
+        if self.failures.is_none_or(|mode| mode == FailureMode::Fail) {
+            return Err(self.refuse(column, loss));
+        }
+        self.accept(column, loss);
         Ok(())
     }
 

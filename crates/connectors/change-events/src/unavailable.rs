@@ -22,6 +22,13 @@ pub struct UnavailableValue {
     pub uuid: Arc<str>,
 }
 
+/// Debezium's marker, which sinks recognize unless they are given another.
+impl Default for UnavailableValue {
+    fn default() -> Self {
+        Self::new(b"__debezium_unavailable_value".to_vec())
+    }
+}
+
 impl FromSetting for UnavailableValue {
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         Self::parse(value.text)

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use headwater_change_events::changed_values::ChangedValues;
 use headwater_change_events::fingerprints::{key_fingerprint, representation};
 use headwater_change_events::{
-    Change, ColumnDescription, ColumnRules, KeyedRow, Mapper, column_names, envelope_schema,
+    Change, ColumnDescription, ColumnRules, KeyedRow, Mapper, UnavailableValue, column_names,
+    envelope_schema,
 };
 use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, Struct, Value,
@@ -130,7 +131,13 @@ impl Table {
                 &value.schema,
                 &session.events.source_schema,
             ),
-            changed: ChangedValues::new(&id, !key.fields.is_empty(), common, context),
+            changed: ChangedValues::new(
+                &id,
+                !key.fields.is_empty(),
+                &UnavailableValue::default(),
+                common,
+                context,
+            ),
             nullable_key: Vec::from_iter(
                 identity
                     .into_iter()
@@ -196,7 +203,13 @@ impl Table {
         for index in self.nullable_key.iter().filter(|index| row[**index] == Cell::Null) {
             self.changed.null_in_key(&self.definition.columns[*index].name)?;
         }
-        self.keyed_row(row)
+
+        let (key, value) = self.keyed_row(row)?;
+        let values = value.as_struct().map_or(&[][..], Struct::values);
+        for (field, value) in self.value.fields.iter().zip(values) {
+            self.changed.check_marker(&self.definition.columns[field.column].name, value)?;
+        }
+        Ok((key, value))
     }
 
     /// The key and the value of a row that has only NULL.

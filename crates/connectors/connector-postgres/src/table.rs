@@ -178,6 +178,7 @@ impl Table {
             changed: ChangedValues::new(
                 &id,
                 !key_fields.fields.is_empty(),
+                &settings.config.placeholder,
                 &settings.common,
                 context,
             ),
@@ -262,7 +263,15 @@ impl Table {
         for index in self.nullable_key.iter().filter(|index| row[**index] == Cell::Null) {
             self.changed.null_in_key(&self.columns[*index].name)?;
         }
-        self.keyed_row(row)
+
+        let (key, value) = self.keyed_row(row)?;
+        let values = value.as_struct().map_or(&[][..], Struct::values);
+        for (field, value) in self.value.fields.iter().zip(values) {
+            if row[field.column] != Cell::Unchanged {
+                self.changed.check_marker(&self.columns[field.column].name, value)?;
+            }
+        }
+        Ok((key, value))
     }
 
     /// The key and the value of a row in which each column has this cell.

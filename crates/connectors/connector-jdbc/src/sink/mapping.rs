@@ -606,7 +606,7 @@ impl Mapping {
                 continue;
             }
 
-            // A refusal would stop the sink at this record even after the row is corrected.
+            // The user of a sink of SQL cannot skip a record, but can accept NULL in its place.
             let cell = cell.and_then(|it| encoder.check_range(it, *meaning, column.column_type));
             cells.push(cell.unwrap_or_else(|reason| {
                 nulled.push((column.name.clone(), reason));

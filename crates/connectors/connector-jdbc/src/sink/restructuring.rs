@@ -8,7 +8,7 @@ use tracing::info;
 use super::alteration::Alteration;
 use super::catalog::{Definition, cascade_warning, key_collation};
 use super::column_marks;
-use super::types::{MYSQL_TEXT_KEY, sql_type};
+use super::types::{LogicalType, MYSQL_TEXT_KEY, sql_type};
 
 /// The longest key of an InnoDB index, and more than any column needs in it that is not a string.
 const MYSQL_KEY_BYTES: usize = 3072;
@@ -145,7 +145,11 @@ impl<'a> Shape<'a> {
                 definition.columns.get(&present.name).map_or("", |it| it.declared_type());
             let needs_length =
                 !has_key && self.dialect == Dialect::MySql && sql_type.starts_with("VAR");
-            if has_type(present, type_name, &sql_type, self.dialect) && !needs_length {
+            let keeps_json = (self.dialect, type_name) == (Dialect::MySql, "json")
+                && LogicalType::of(schema) == LogicalType::Json;
+            if (keeps_json || has_type(present, type_name, &sql_type, self.dialect))
+                && !needs_length
+            {
                 continue;
             }
 
@@ -238,7 +242,8 @@ fn has_type(column: &Column, type_name: &str, sql_type: &str, dialect: Dialect) 
         (Dialect::Postgres, "BOOLEAN") => "bool",
         (Dialect::MySql, "INTEGER") => "int",
         (Dialect::MySql, "BOOLEAN") => "tinyint",
-        // MariaDB's JSON is text.
+        // A column keeps its form of JSON, on which indexes and views can depend. MariaDB's is text.
+        (Dialect::Postgres, "JSON" | "JSONB") if type_name.starts_with("json") => type_name,
         (Dialect::MySql, "JSON") if type_name == "longtext" => type_name,
         _ => base,
     };

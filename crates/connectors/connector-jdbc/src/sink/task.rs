@@ -437,7 +437,6 @@ struct Batch<'a> {
 
 impl Batch<'_> {
     /// Refuses a change whose values the database would alter, or counts them if that is accepted.
-    /// A sink of SQL accepts it, because its user cannot skip a record.
     fn check_changed_values(
         &mut self,
         mapping: &Mapping,
@@ -448,14 +447,18 @@ impl Batch<'_> {
     ) -> Result<()> {
         let rounded = mapping.rounded_columns(change, settings.dialect());
         let coerced = mapping.coerced_columns(change, settings.dialect());
-        if !settings.accepts_changed_values && settings.owned.is_none() {
+        if !settings.accepts_changed_values {
             let refusal = |column: &str, problem: &str| {
                 Err(ConnectError::data(format!(
                     "The column {column:?} of {} would {problem}. To accept such values, set \
-                     headwater.accept.changed.values=true.",
-                    change.layout.table
+                     headwater.accept.changed.values=true for the connector {}.",
+                    change.layout.table,
+                    context.connector_name()
                 )))
             };
+            if let Some((column, reason)) = change.nulled.first() {
+                return refusal(column, &format!("get NULL for a value: {reason}"));
+            }
             if let Some((column, sql_type)) = coerced.first() {
                 let problem = format!("store another kind of value. Change its type to {sql_type}");
                 return refusal(column, &problem);

@@ -79,6 +79,8 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
     let binary = if is_key { "VARBINARY(255)" } else { "LONGBLOB" };
 
     let types = match (LogicalType::of(schema), schema.schema_type()) {
+        (LogicalType::Json, _) if is_textual_json(schema) => ["JSON", text[1], "TEXT"],
+        (_, SchemaType::Array) if is_textual_json(schema) => ["JSON[]", "JSON", "TEXT"],
         (LogicalType::Decimal { scale }, _) if dialect == Dialect::MySql => {
             return format!("DECIMAL(65,{})", scale.clamp(0, 30));
         }
@@ -118,6 +120,13 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
     };
 
     dialect.choose(types).to_owned()
+}
+
+/// Whether the source's column has PostgreSQL's `json`, which keeps its text, or an array of that.
+/// MySQL's JSON has the same name, but no length.
+fn is_textual_json(schema: &Schema) -> bool {
+    matches!(schema.parameter("__debezium.source.column.type"), Some("JSON" | "_JSON"))
+        && schema.parameter("__debezium.source.column.length").is_some()
 }
 
 fn is_geometry(schema: &Schema) -> bool {

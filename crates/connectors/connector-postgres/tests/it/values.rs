@@ -166,6 +166,34 @@ async fn an_unchanged_toast_value_is_read_from_its_table() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
+async fn a_value_that_equals_the_marker_stops_its_table_unless_a_setting_keeps_it() {
+    const MARKER: &str = "__debezium_unavailable_value";
+    const STOPPED: &[&str] = &["stopped-table public.t"];
+    const ACCEPTED: &[&str] = &["unrepresentable-values public.t.body"];
+
+    for (setting, events, gaps) in [
+        (None, 0, STOPPED),
+        (Some(("unavailable.value.placeholder", "another")), 2, &[]),
+        (Some(("event.converting.failure.handling.mode", "warn")), 2, ACCEPTED),
+    ] {
+        let schema = format!(
+            "CREATE TABLE t (id int PRIMARY KEY, body text); INSERT INTO t VALUES (1, '{MARKER}')"
+        );
+        let name = format!("marker_{events}_{}", gaps.len());
+        let mut database = Database::create(&name, &schema, setting.as_slice()).await;
+        let mut task = database.start().await;
+        let mut records = task.catch_up(&mut database).await;
+        database.sql(&format!("INSERT INTO t VALUES (2, '{MARKER}')")).await;
+        records.extend(task.catch_up(&mut database).await);
+
+        assert_eq!(records.len(), events, "{setting:?}");
+        assert!(records.iter().all(|it| field(it, "after.body").as_str() == Some(MARKER)));
+        assert_eq!(task.gaps(), gaps);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn no_event_has_a_key_that_is_not_its_rows() {
     const SCHEMA: &str =
         "CREATE TABLE codes (code text UNIQUE); ALTER TABLE codes REPLICA IDENTITY FULL;

@@ -296,6 +296,14 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "To keep the placeholder, set headwater.reselect.unchanged.values=false.",
     },
     Change {
+        affects: |it| {
+            it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "event.converting.failure.handling.mode")
+        },
+        effect: "a value that equals the marker for an unchanged TOAST value stops its table",
+        step: "Sinks did not write it. Change such values, or keep sending them with \
+               event.converting.failure.handling.mode=warn.",
+    },
+    Change {
         affects: |it| it.is_of(&[POSTGRESQL]) && it.has("message.key.columns"),
         effect: "a delete stops its table if the replica identity lacks a column of \
                  message.key.columns",
@@ -402,14 +410,10 @@ pub(super) const CHANGES: &[Change<Written>] = &[
     },
     Change {
         affects: |it| {
-            it.is_plain()
-                && it.leaves(
-                    &[CONFLUENT_JDBC_SINK, DEBEZIUM_JDBC_SINK],
-                    "headwater.accept.changed.values",
-                )
+            it.leaves(&[CONFLUENT_JDBC_SINK, DEBEZIUM_JDBC_SINK], "headwater.accept.changed.values")
         },
-        effect: "a JDBC sink stops at a value that its column would round or store as another kind, \
-                 and at a key that its collation takes for another",
+        effect: "a JDBC sink stops at a value that its column would round or store as NULL or \
+                 another kind, and at a key that its collation takes for another",
         step: "Change the column's type, or keep such values with \
                headwater.accept.changed.values=true.",
     },

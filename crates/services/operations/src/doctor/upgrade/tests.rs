@@ -123,6 +123,8 @@ fn each_stop_is_listed_for_a_connector_of_the_previous_release_until_it_has_chos
         ("add t to skipped.operations", &truncating, "skipped.operations=t"),
         (EXPIRES, MONGODB, EXPIRES),
         ("keep such values", JDBC_SINK, ACCEPTS),
+        ("keep such values", &format!("{JDBC_SINK} headwater.owner=a"), ACCEPTS),
+        ("keep sending them", MYSQL, WARNS),
         ("cutting it to milliseconds", &fine, ACCEPTS),
         ("headwater.wait.for.writers", JDBC_SOURCE, "headwater.wait.for.writers=true"),
         ("headwater.wait.for.writers", JDBC_SOURCE, "mode=bulk"),
