@@ -2,10 +2,12 @@
 //! `ControllerApis.deleteTopics`.
 //!
 //! Differs from Kafka: results have a fixed order (Kafka shuffles them, to hide topics that the
-//! client may not see), and a topic with `headwater.delete.protection=true` is refused.
+//! client may not see), and a topic with `headwater.delete.protection=true` is refused. A topic's
+//! default dead-letter topic is deleted with it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_base::config::dead_letters;
 use headwater_base::{ErrorCode, Uuid};
 use headwater_protocol::messages::delete_topics_request::DeleteTopicsRequest;
 use headwater_protocol::messages::delete_topics_response::{
@@ -98,7 +100,9 @@ impl Controller {
 
         let mut results = Vec::new();
         let deletable = self.resolve(request, &mut results);
-        if deletable.len() > MAX_RECORDS_PER_USER_OP {
+        let with_letters = |(id, name): (&Uuid, &String)| [Some(*id), self.letters_of(name, *id)];
+        let affected = BTreeSet::from_iter(deletable.iter().flat_map(with_letters).flatten());
+        if affected.len() > MAX_RECORDS_PER_USER_OP {
             return Decision::answer(respond(refused(
                 request,
                 version,
@@ -106,23 +110,35 @@ impl Controller {
             )));
         }
 
-        let mut records: Vec<MetadataRecord> = Vec::with_capacity(deletable.len());
+        let mut removed = BTreeSet::new();
         let mut quota = self.partition_quota(context, client);
         for (id, name) in &deletable {
             let partitions =
                 self.state.image.topics.by_id(*id).map_or(0, |topic| topic.partition_count());
             let taken = tiered::check_deletion(&self.state.image, name)
                 .and_then(|()| delete_protection::check_deletion(&self.state.image, name))
+                .and_then(|()| {
+                    let letters = dead_letters::default_topic(name, *id);
+                    delete_protection::check_deletion(&self.state.image, &letters)
+                })
                 .and_then(|()| quota.take(partitions));
             if taken.is_ok() {
-                records.push(RemoveTopicRecord { topic_id: *id }.into());
+                removed.extend(with_letters((id, name)).into_iter().flatten());
             }
             results.push(result(Some(name), *id, taken.err().as_ref()));
         }
 
+        let remove = |topic_id| MetadataRecord::from(RemoveTopicRecord { topic_id });
+        let records = Vec::from_iter(removed.into_iter().map(remove));
         let response =
             DeleteTopicsResponse { throttle_time_ms: quota.throttle_time_ms(), responses: results };
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }
+    }
+
+    /// A topic's default dead-letter topic. It must not outlive its source, because the readers of
+    /// any topic with that name may read it.
+    fn letters_of(&self, source: &str, id: Uuid) -> Option<Uuid> {
+        self.state.image.topics.id_of(&dead_letters::default_topic(source, id))
     }
 
     /// Returns the topics to delete, and appends errors for the others to `results`.

@@ -224,13 +224,19 @@ async fn destination(
     if !topic.is_default && (!is_allowed_name(name, prefix) || is_default_topic(name)) {
         return Err(WriteError::ForbiddenName { prefix: prefix.clone() });
     }
+    // A later topic with the source's name, and so its readers, would inherit the letters.
+    let current_image = || {
+        let image = context.server.image();
+        let is_orphan = topic.is_default && image.topics.by_id(source.key.topic_id).is_none();
+        if is_orphan { Err(WriteError::Fetch(ErrorCode::UnknownTopicId)) } else { Ok(image) }
+    };
     if (topic.is_default || settings.share.create_dead_letter_topics)
-        && context.server.image().topics.by_name(name).is_none()
+        && current_image()?.topics.by_name(name).is_none()
     {
         create(context, definition(source, topic)).await?;
     }
 
-    let image = context.server.image();
+    let image = current_image()?;
     let found = image.topics.by_name(name).ok_or(WriteError::UnknownTopic)?;
     if !context.accepts_dead_letters(name) {
         return Err(WriteError::NotEnabled);

@@ -3,6 +3,7 @@
 use headwater_base::ErrorCode;
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::messages::create_topics_request::CreatableTopicConfig;
+use headwater_protocol::messages::delete_topics_request::DeleteTopicsRequest;
 use headwater_records::{Header, Record};
 use headwater_share::AcknowledgeType::{Accept, Reject, Release};
 
@@ -93,6 +94,35 @@ fn a_letter_that_cannot_be_written_blocks_no_other_job() {
         assert_eq!(queue.log(LETTERS, |it| it.key == Some(b"failing")), [true]);
         assert_eq!(queue.progress().await.1, 0, "no lag");
     });
+}
+
+#[test]
+fn the_letters_are_deleted_with_their_topic_unless_they_are_protected() {
+    const PROTECTION: &str = "headwater.delete.protection";
+    for names in [&[TOPIC][..], &[TOPIC, LETTERS]] {
+        with_node(move |broker| async move {
+            let queue = Queue::new(broker, &[]).await;
+            queue.produce(&["a"], b"v", &[]).await;
+            let mut consumer = queue.consumer("first");
+            consumer.fetch(1_000).await;
+            assert_eq!(consumer.acknowledge(0, 0, Reject).await, ErrorCode::None);
+            queue.sleep(2_000).await;
+
+            let topic_names = Vec::from_iter(names.iter().map(|it| (*it).to_owned()));
+            let request =
+                DeleteTopicsRequest { topic_names, timeout_ms: 1_000, ..Default::default() };
+            for (protects, code) in [(true, ErrorCode::PolicyViolation), (false, ErrorCode::None)] {
+                let setting = [(PROTECTION, if protects { "true" } else { "false" })];
+                queue.configure(ResourceType::TOPIC, LETTERS, &setting).await;
+                let responses = queue.admin.ask(5, &request).await.responses;
+                assert!(responses.iter().all(|it| it.error_code == code.code()), "{responses:?}");
+
+                queue.sleep(2_000).await;
+                let exists = |name| queue.broker.image().topics.id_of(name).is_some();
+                assert_eq!([TOPIC, LETTERS].map(exists), [protects; 2]);
+            }
+        });
+    }
 }
 
 #[test]
