@@ -14,6 +14,8 @@ use headwater_security::acl::{NameList, ProtectedResources};
 /// The setting that names the registry's topic.
 pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
 const REGISTRY_GROUP: &str = "headwater.registry.schema.registry.group.id";
+/// A shared name that is protected like the services' own, because its messages quote records.
+const PROCESSING_LOG: &str = "default_ksql_processing_log";
 
 /// A service setting, and the topic, group and transactional id names derived from it. In a name
 /// template, `{}` is the setting's value, and a trailing `*` marks a prefix.
@@ -83,6 +85,7 @@ pub fn declare(node: &mut Properties) {
     for (kind, setting) in [(Topic, SERVICE_TOPICS), (Group, SERVICE_GROUPS)] {
         add_names(node, setting, &own_names(kind, &settings));
     }
+    add_names(node, SERVICE_TOPICS, PROCESSING_LOG);
 }
 
 /// Adds the [`shared_names`] to a node's `headwater.acl.protected.*` settings.

@@ -121,6 +121,27 @@ fn an_acl_on_all_topics_shows_the_state_of_the_services_only_to_their_principal(
 }
 
 #[test]
+fn an_acl_on_all_topics_does_not_show_the_processing_log() {
+    const LOG: &str = "default_ksql_processing_log";
+
+    let user = User::with_own_address();
+    start_with_acls(&user, "--services HOST:9021");
+    user.ok("acls create ANONYMOUS all --topic *");
+    let reader = add_user(&user, "reader", "read");
+    user.produce("orders", "t0ken");
+    let statements = "CREATE STREAM s (a STRING) WITH (KAFKA_TOPIC='orders', VALUE_FORMAT='KAFKA');
+        CREATE STREAM t AS SELECT CAST(a AS INT) AS n FROM s;";
+    fs::write(user.folder.path().join("s.sql"), statements).unwrap();
+    succeeded(user.spawn("sql --file s.sql"));
+    user.until(&format!("consume {LOG}"), "ERROR");
+
+    let sees = || ended(user.spawn(&format!("consume {LOG} {reader}"))).1.contains("ERROR");
+    assert!(!sees());
+    user.ok(&format!("acls create reader read --topic {LOG}"));
+    assert!(sees());
+}
+
+#[test]
 fn services_that_run_apart_make_their_principal_known() {
     let user = User::with_own_address();
     start_with_acls(&user, "--services off");

@@ -43,7 +43,7 @@ pub(super) fn is_permitted(request: &ControllerRequest<'_>, change: &ResourceCha
         [AclOperation::Read, AclOperation::Write].iter().all(|it| peer.allows_silently(*it, topic))
     };
     Registrations::stored_in(&image.configs).unwrap_or_default().admit(client)
-        && resources(request).service_topics().any(keeps_state_in)
+        && state_topics(&resources(request)).any(keeps_state_in)
 }
 
 /// Puts the client's principal into each registration. The first one in a cluster without any of the
@@ -53,7 +53,7 @@ pub(super) fn name_client(request: &ControllerRequest<'_>, changes: &mut [Resour
         let Some(completes) = completes(change) else { continue };
 
         let (resources, image) = (resources(request), request.server.image());
-        let is_state = |name: &str| resources.service_topics().any(|it| entry_matches(it, name));
+        let is_state = |name: &str| state_topics(&resources).any(|it| entry_matches(it, name));
         let is_first = Registrations::stored_in(&image.configs).is_none()
             && !image.topics.iter().any(|topic| is_state(&topic.name));
 
@@ -67,4 +67,9 @@ pub(super) fn name_client(request: &ControllerRequest<'_>, changes: &mut [Resour
 
 fn resources(request: &ControllerRequest<'_>) -> ProtectedResources {
     ProtectedResources::of_node(request.server.config.file())
+}
+
+/// The topics that only the services use. A ksqlDB server can have the same processing log.
+fn state_topics(resources: &ProtectedResources) -> impl Iterator<Item = &str> {
+    resources.service_topics().filter(|name| !name.ends_with("ksql_processing_log"))
 }

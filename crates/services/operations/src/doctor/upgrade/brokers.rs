@@ -96,8 +96,8 @@ const OF_SHARE_GROUPS: &[Change<ShareGroup>] = &[
 
 const OF_WILDCARD_PRINCIPALS: &[Change<()>] = &[Change {
     affects: |()| true,
-    effect: "an ALLOW on * no longer covers the state of the services",
-    step: "Give backup users ACLs for those topics and groups. If the services have several \
+    effect: "an ALLOW on * no longer covers the state of the services and the processing log",
+    step: "Give backup users and the log's readers ACLs for those topics and groups. If the services have several \
            principals, name them in headwater.acl.services.principals. \
            headwater.security.profile=kafka keeps Kafka's rules.",
 }];
