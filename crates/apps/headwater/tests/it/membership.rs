@@ -356,6 +356,29 @@ fn a_cluster_in_a_terminal_outlives_a_node_and_ends_with_its_command() {
 }
 
 #[test]
+fn a_topic_that_gets_three_replicas_needs_two_in_sync_unless_it_has_chosen() {
+    const NODE: &str = "--bootstrap-server HOST:9092";
+
+    let user = User::with_own_address();
+    user.ok("start --data data --cluster 3 --listen HOST:9092 --services off --background");
+    // This is the default of a cluster that was started from files.
+    user.ok(&format!("kafka-configs {NODE} --alter --entity-type brokers --entity-default --add-config min.insync.replicas=1"));
+    for topic in ["plain", "unnamed", "chosen --config min.insync.replicas=1"] {
+        user.ok(&format!("kafka-topics {NODE} --create --replication-factor 1 --topic {topic}"));
+    }
+    user.wait_for_metadata(9092..=9094);
+
+    let replicate = |count: u8| user.ok(&format!("topics replicate {count} plain chosen {NODE}"));
+    assert!(!replicate(2).contains("min.insync.replicas"));
+    says(&replicate(3), &["Set min.insync.replicas=2 for 1 topic."]);
+    user.wait_for_metadata(9092..=9094);
+    for (topic, minimum) in [("plain", 2), ("unnamed", 1), ("chosen", 1)] {
+        let described = user.ok(&format!("kafka-topics {NODE} --describe --topic {topic}"));
+        says(&described, &[&format!("min.insync.replicas={minimum}")]);
+    }
+}
+
+#[test]
 fn a_directory_of_another_cluster_does_not_join() {
     let user = User::new();
     user.ok("start --background --data other --listen HOST:21031");

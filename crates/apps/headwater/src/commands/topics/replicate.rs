@@ -1,8 +1,11 @@
 //! `topics replicate`: changes the replication factor.
 
+use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
+use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
+use headwater_client::messages::describe_configs_response::DescribeConfigsResourceResult;
 use headwater_health::words::things;
 use serde_json::json;
 
@@ -13,6 +16,9 @@ use crate::remote::topic::TopicSettings;
 use crate::terminal::{Confirmation, OutputFormat};
 
 pub const MIN_ISR: &str = "min.insync.replicas";
+/// `DYNAMIC_DEFAULT_BROKER_CONFIG` and `DEFAULT_CONFIG` in a DescribeConfigs response.
+const DEFAULT_SOURCES: [i8; 2] = [3, 5];
+const TOPICS_PER_REQUEST: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
 pub struct ReplicateArguments {
@@ -37,7 +43,9 @@ impl ReplicateArguments {
         let lowered = if self.lower { self.remove_surplus(context, &session).await? } else { 0 };
         let changed = lowered + replicate(&session, replicas, &self.names).await?;
 
-        let text = if self.lower {
+        let raised = require_two_in_sync(&session, replicas, &self.names).await?;
+
+        let mut text = if self.lower {
             format!(
                 "Changed {}; now each has {}.\n",
                 things(changed as u64, "partition"),
@@ -48,9 +56,12 @@ impl ReplicateArguments {
                 "{changed} partitions have got new replicas; now all have {replicas} or more.\n"
             )
         };
-        context
-            .format
-            .print(&text, &json!({ "changedPartitions": changed, "replicas": replicas }))?;
+        if raised > 0 {
+            text += &format!("Set {MIN_ISR}=2 for {}.\n", things(raised as u64, "topic"));
+        }
+        let result =
+            json!({ "changedPartitions": changed, "replicas": replicas, "raisedMinIsr": raised });
+        context.format.print(&text, &result)?;
 
         if !self.lower && std::io::stderr().is_terminal() {
             let mut partitions = session.view().await?.partitions.into_iter();
@@ -84,6 +95,57 @@ impl ReplicateArguments {
         // Replicas may have fallen out of sync while the user decided.
         Surplus::find(session, self.replicas.into(), &self.names).await?.remove(session).await
     }
+}
+
+/// Gives topics with at least three `replicas` the `min.insync.replicas=2` that a new one gets,
+/// unless a minimum was chosen. Returns their number. This follows the copy, because a partition
+/// with one replica in sync would refuse writes.
+async fn require_two_in_sync(
+    session: &Session,
+    replicas: usize,
+    names: &[String],
+) -> Result<usize, Failure> {
+    if replicas < 3 {
+        return Ok(0);
+    }
+
+    let partitions = session.view().await?.partitions.into_iter();
+    let mut topics = BTreeSet::from_iter(partitions.map(|it| it.name.topic));
+    topics.retain(|topic| names.is_empty() || names.contains(topic));
+
+    let mut raised = 0;
+    for topics in Vec::from_iter(topics).chunks(TOPICS_PER_REQUEST) {
+        let wanted = |topic: &String| {
+            (ConfigResource::new(ResourceType::Topic, topic), Some(vec![MIN_ISR.to_owned()]))
+        };
+        let wanted = topics.iter().map(wanted).collect();
+
+        let mut changes = Vec::new();
+        for (topic, entries) in session.admin.describe_configs(wanted, true, false).await {
+            let entries = entries.map_err(|error| not_raised(&topic, &error))?;
+            if entries.iter().any(is_unchosen_minimum) {
+                let (name, value) = (MIN_ISR.to_owned(), Some("2".to_owned()));
+                let change = AlterConfig { name, operation: AlterOperation::Set, value };
+                changes.push((topic, vec![change]));
+            }
+        }
+
+        for (topic, outcome) in session.admin.incremental_alter_configs(changes, false).await {
+            outcome.map_err(|error| not_raised(&topic, &error))?;
+            raised += 1;
+        }
+    }
+    Ok(raised)
+}
+
+/// A cluster-wide value of 1 is no choice, because the controller stores that default itself.
+fn is_unchosen_minimum(entry: &DescribeConfigsResourceResult) -> bool {
+    let mut sources = entry.synonyms.iter().map(|it| it.source).chain([entry.config_source]);
+    entry.value.as_deref() == Some("1") && sources.all(|it| DEFAULT_SOURCES.contains(&it))
+}
+
+fn not_raised(topic: &ConfigResource, error: &headwater_client::Error) -> Failure {
+    Failure(format!("{} has its replicas, but its {MIN_ISR} was not raised: {error}", topic.name))
 }
 
 /// Warns of a replicated topic that needs every one of its replicas for a write.
