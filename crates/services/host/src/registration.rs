@@ -65,22 +65,13 @@ impl Context {
         }
     }
 
-    /// Brokers of an earlier release refuse the setting, so this goes on until they are upgraded.
     async fn complete_registration(&self) {
-        loop {
-            let are_all_upgraded =
-                async || self.require_format_level(FIRST_LEVEL, None).await.is_ok();
-            sleep(RETRY_INTERVAL).await;
-            if self.append(REGISTER_SELF.to_owned()).await.is_err() {
-                sleep(GRACE_PERIOD).await;
-            } else if are_all_upgraded().await {
-                sleep(GRACE_PERIOD).await;
-                let entries = format!("{REGISTER_SELF},{REGISTRATION_COMPLETE}");
-                if are_all_upgraded().await && self.append(entries).await.is_ok() {
-                    return;
-                }
-            }
-        }
+        complete(
+            [RETRY_INTERVAL, GRACE_PERIOD],
+            |entries| self.append(entries),
+            || self.require_format_level(FIRST_LEVEL, None),
+        )
+        .await;
     }
 
     async fn append(&self, entries: String) -> Result<()> {
@@ -95,5 +86,77 @@ impl Context {
         let results =
             admin.run(async |admin| admin.incremental_alter_configs(changes, false).await);
         results.await?.swap_remove(0).1
+    }
+}
+
+/// Renews the registration until all peers have been upgraded for the grace period, and then
+/// completes the list. Brokers of an earlier release refuse the setting, so this also outlasts them.
+async fn complete<A, P, E, F>(
+    [retry_interval, grace_period]: [Duration; 2],
+    append: impl Fn(String) -> A,
+    check_peers: impl Fn() -> P,
+) where
+    A: Future<Output = std::result::Result<(), E>>,
+    P: Future<Output = std::result::Result<(), F>>,
+{
+    loop {
+        sleep(retry_interval).await;
+        if append(REGISTER_SELF.to_owned()).await.is_err() {
+            sleep(grace_period).await;
+        } else if check_peers().await.is_ok() {
+            sleep(grace_period).await;
+            let entries = format!("{REGISTER_SELF},{REGISTRATION_COMPLETE}");
+            if check_peers().await.is_ok() && append(entries).await.is_ok() {
+                return;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+    use std::future::ready;
+    use std::time::Instant;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_list_is_completed_a_grace_period_after_the_last_earlier_release() {
+        const RETRY: Duration = Duration::from_millis(2);
+        const GRACE: Duration = Duration::from_millis(30);
+        const AT_ONCE: Duration = Duration::ZERO;
+
+        // Each step has the expected call, the least time before it, and whether it succeeds.
+        let steps = [
+            // A broker of the earlier release refuses the setting.
+            ("self", RETRY, false),
+            // A worker of that release still runs.
+            ("self", GRACE, true),
+            ("peers", AT_ONCE, false),
+            // One returns during the grace period.
+            ("self", RETRY, true),
+            ("peers", AT_ONCE, true),
+            ("peers", GRACE, false),
+            // The completion fails once.
+            ("self", RETRY, true),
+            ("peers", AT_ONCE, true),
+            ("peers", GRACE, true),
+            ("self,complete", AT_ONCE, false),
+            ("self", RETRY, true),
+            ("peers", AT_ONCE, true),
+            ("peers", GRACE, true),
+            ("self,complete", AT_ONCE, true),
+        ];
+        let (steps, last) = (RefCell::new(steps.iter()), RefCell::new(Instant::now()));
+        let call = |name: &str| {
+            let (expected, pause, succeeds) = steps.borrow_mut().next().expect("no further call");
+            assert_eq!(name, *expected);
+            assert!(last.replace(Instant::now()).elapsed() >= *pause, "{name} is early");
+            ready(if *succeeds { Ok(()) } else { Err(()) })
+        };
+
+        complete([RETRY, GRACE], |entries| call(&entries), || call("peers")).await;
+        assert_eq!(steps.borrow().len(), 0);
     }
 }
