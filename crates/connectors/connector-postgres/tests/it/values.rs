@@ -171,16 +171,15 @@ async fn a_value_that_equals_the_marker_stops_its_table_unless_a_setting_keeps_i
     const STOPPED: &[&str] = &["stopped-table public.t"];
     const ACCEPTED: &[&str] = &["unrepresentable-values public.t.body"];
 
-    for (setting, events, gaps) in [
-        (None, 0, STOPPED),
-        (Some(("unavailable.value.placeholder", "another")), 2, &[]),
-        (Some(("event.converting.failure.handling.mode", "warn")), 2, ACCEPTED),
+    for (name, setting, events, gaps) in [
+        ("marker", None, 0, STOPPED),
+        ("other_marker", Some(("unavailable.value.placeholder", "another")), 2, &[]),
+        ("sent_marker", Some(("event.converting.failure.handling.mode", "warn")), 2, ACCEPTED),
     ] {
         let schema = format!(
             "CREATE TABLE t (id int PRIMARY KEY, body text); INSERT INTO t VALUES (1, '{MARKER}')"
         );
-        let name = format!("marker_{events}_{}", gaps.len());
-        let mut database = Database::create(&name, &schema, setting.as_slice()).await;
+        let mut database = Database::create(name, &schema, setting.as_slice()).await;
         let mut task = database.start().await;
         let mut records = task.catch_up(&mut database).await;
         database.sql(&format!("INSERT INTO t VALUES (2, '{MARKER}')")).await;
