@@ -36,6 +36,7 @@ pub use codec::{
 };
 pub use error::SchemaError;
 pub use guid::guid;
+pub use headwater_json::scanner as json_scanner;
 pub use incompatibility::Incompatibility;
 pub use outline::{Outline, OutlineField};
 pub use parameters::{Dependency, Policy, SchemaType};

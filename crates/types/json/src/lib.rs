@@ -4,8 +4,11 @@
 //! A schema's stored text, and thus its id and GUID, depends on all of that, and so does the output
 //! of Kafka's tools. `serde_json::Value` keeps the order and the digits only with Cargo features
 //! that would affect every crate in the binary. `serde_json` still reads the text.
+//!
+//! [`scanner`] serves the readers of records, which build no such value.
 
 mod read;
+pub mod scanner;
 
 use std::fmt::{self, Write};
 

@@ -15,7 +15,6 @@ pub(crate) mod json;
 pub(crate) mod json_envelope;
 pub(crate) mod json_logical;
 pub(crate) mod json_object;
-mod json_scanner;
 pub(crate) mod json_schema;
 pub(crate) mod kafka;
 pub(crate) mod logical;
@@ -30,6 +29,7 @@ mod survey;
 
 use std::collections::BTreeMap;
 
+use headwater_schema::json_scanner;
 use serde::{Deserialize, Serialize};
 
 use crate::cast::{cast, fit_number, parse};

@@ -38,7 +38,7 @@ fn non_digit(word: u64) -> u64 {
 }
 
 /// A quoted member name and its colon, prepared for a comparison that ignores ASCII case.
-pub(super) struct Name {
+pub struct Name {
     /// Little-endian words, each with the mask of the bits that must match.
     words: Vec<(u64, u64)>,
     length: usize,
@@ -63,7 +63,7 @@ impl Name {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum TokenKind {
+pub enum TokenKind {
     /// A string without escapes.
     PlainString,
     /// A number without a fraction or an exponent.
@@ -73,7 +73,7 @@ pub(super) enum TokenKind {
     Other,
 }
 
-pub(super) struct Scanner<'a> {
+pub struct Scanner<'a> {
     bytes: &'a [u8],
     position: usize,
 }
