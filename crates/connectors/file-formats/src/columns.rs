@@ -17,6 +17,7 @@ const WRITE_BATCH_LEVELS: usize = 4096;
 #[derive(Default)]
 pub struct Column {
     definition_levels: Vec<i16>,
+    /// It lacks the zeros at its end, so a column outside any list has none.
     repetition_levels: Vec<i16>,
     /// The column's encoded non-null values. Numbers are little-endian, and each byte array is
     /// prefixed with its length.
@@ -39,6 +40,12 @@ pub struct Levels {
 }
 
 impl Levels {
+    /// The levels of a value that is present in one of the row's own columns.
+    #[inline]
+    pub fn of_column(is_optional: bool) -> Self {
+        Self { definition: is_optional.into(), ..Self::default() }
+    }
+
     /// The levels of an item of the list or map that has these levels.
     #[inline]
     #[must_use]
@@ -114,8 +121,11 @@ impl Column {
 
     #[inline]
     pub fn push_levels(&mut self, levels: Levels) {
+        if levels.repetition != 0 {
+            self.repetition_levels.resize(self.definition_levels.len(), 0);
+            self.repetition_levels.push(levels.repetition);
+        }
         self.definition_levels.push(levels.definition);
-        self.repetition_levels.push(levels.repetition);
     }
 
     #[inline]
@@ -130,26 +140,31 @@ impl Column {
     /// Writes a buffered Parquet column in batches to limit memory use, because short byte array
     /// values take more memory when decoded than in the buffer.
     fn write<T: DataType>(
-        self,
+        mut self,
         writer: &mut ColumnWriterImpl<'_, T>,
         take: impl Fn(&mut Bytes) -> T::T,
     ) -> Result<(), ParquetError> {
-        let present = writer.get_descriptor().max_def_level();
-        let mut data = Bytes::from(self.data);
+        let (present, count) =
+            (writer.get_descriptor().max_def_level(), self.definition_levels.len());
+        if writer.get_descriptor().max_rep_level() > 0 {
+            self.repetition_levels.resize(count, 0);
+        }
+
+        let (mut data, mut values) = (Bytes::from(self.data), Vec::new());
         let mut start = 0;
-        while start < self.definition_levels.len() {
-            let mut end = (start + WRITE_BATCH_LEVELS).min(self.definition_levels.len());
-            end += self.repetition_levels[end..].iter().take_while(|level| **level != 0).count();
+        while start < count {
+            let mut end = (start + WRITE_BATCH_LEVELS).min(count);
+            let rest = self.repetition_levels.get(end..).unwrap_or_default();
+            end += rest.iter().take_while(|level| **level != 0).count();
+
             let definitions = &self.definition_levels[start..end];
-            let values: Vec<T::T> = definitions
-                .iter()
-                .filter(|level| **level == present)
-                .map(|_| take(&mut data))
-                .collect();
+            let length = definitions.iter().filter(|level| **level == present).count();
+            values.clear();
+            values.extend((0..length).map(|_| take(&mut data)));
             writer.write_batch(
                 &values,
                 Some(definitions),
-                Some(&self.repetition_levels[start..end]),
+                self.repetition_levels.get(start..end),
             )?;
             start = end;
         }
