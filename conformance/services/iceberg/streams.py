@@ -11,6 +11,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from confluent_kafka import Producer
+from formats import other_formats_are_written_as_they_are_read
 from messages import protobuf_is_written_as_it_is_read
 from readers import ALL, Oracle, Readers, Record
 from waits import SecuredNode
@@ -129,6 +130,7 @@ def run(checks: Checks, work: Path) -> None:
         checks.check("streams: kills and a return to the table repeat nothing", kills_repeat_nothing, node, readers)
         checks.check("streams: a sink with an empty topic removes the stale rows", an_empty_topic_empties_its_table, node, readers)
         checks.check("streams: Protobuf is written as a SELECT reads it", protobuf_is_written_as_it_is_read, node, readers)
+        checks.check("streams: so are the other formats, and headers", other_formats_are_written_as_they_are_read, node, readers)
         checks.check("streams: what would be wrong is refused", what_would_be_wrong_is_refused, node)
 
 

@@ -340,6 +340,8 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-iceberg",
         ours: &[
+            "csv",
+            "json",
             "connect-data",
             "iceberg",
             "connector-api",

@@ -25,18 +25,38 @@ pub(crate) struct Appends {
 }
 
 impl Appends {
-    pub(crate) fn new(table: &Metadata, schema: &Schema) -> Result<Self> {
+    /// The buffer in `place`, or a new one.
+    pub(crate) fn open<'a>(
+        place: &'a mut Option<Self>,
+        table: &Metadata,
+        schema: &Schema,
+    ) -> Result<&'a mut Self> {
+        if let Some(appends) = place {
+            return Ok(appends);
+        }
+
         let spec = table.spec(table.default_spec_id).map_err(fatal)?;
-        Ok(Self {
+        Ok(place.insert(Self {
             spec_id: spec.spec_id,
             partitioner: spec.bind(schema).map_err(fatal)?,
             max_group_bytes: RowGroup::max_bytes(target_file_bytes(table) as usize),
             partitions: BTreeMap::new(),
-        })
+        }))
     }
 
-    /// Returns the memory that the row takes.
-    pub(crate) fn add(&mut self, schema: &Schema, row: &[Datum]) -> Result<usize> {
+    /// Returns the memory that the row takes. A column's entry in `texts`, if any, is its value.
+    pub(crate) fn add(
+        &mut self,
+        schema: &Schema,
+        row: &mut [Datum],
+        texts: &[Option<&str>],
+    ) -> Result<usize> {
+        for at in self.partitioner.columns() {
+            if let Some(Some(text)) = texts.get(at) {
+                row[at] = Datum::Text((*text).into());
+            }
+        }
+
         let (groups, group_bytes) = match self.partitions.first_entry() {
             Some(only) if self.partitioner.is_empty() => only.into_mut(),
             _ => self.partitions.entry(self.partitioner.partition(row)).or_default(),
@@ -50,7 +70,7 @@ impl Appends {
         }
 
         let group = groups.last_mut().expect("a partition has a row group");
-        group.push(&schema.fields, row)?;
+        group.push(&schema.fields, row, texts)?;
         let earlier_bytes = std::mem::replace(group_bytes, group.bytes());
         Ok(overhead + *group_bytes - earlier_bytes)
     }

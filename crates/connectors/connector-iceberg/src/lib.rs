@@ -3,7 +3,7 @@
 //!
 //! | File | Job |
 //! | --- | --- |
-//! | `settings.rs`, `url.rs` | the settings, and the URL of CREATE SINK that stands for them |
+//! | `settings.rs`, `url.rs`, `layout.rs` | the settings, the URL of CREATE SINK, and the places of its columns in a record |
 //! | `task.rs` | routes records to tables, and decides when to commit |
 //! | `records/` | a record's columns, values and key |
 //! | `writer.rs` | one table's batch: its buffer, its schema and its commit |
@@ -31,6 +31,7 @@ mod catalog;
 mod gaps;
 mod input;
 mod key_index;
+mod layout;
 mod location;
 mod maintenance;
 mod parquet;

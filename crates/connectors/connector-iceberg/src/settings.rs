@@ -3,15 +3,18 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Defaults, Properties, Secret, choices, java, settings};
+use headwater_connect_data::{
+    Converter, Defaults, Plugin, Properties, Secret, choices, converters, java, settings,
+};
 use headwater_connector_api::catalog::ADOPTION;
 use headwater_connector_api::provisioning::{
-    self, APPENDS, Column, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, TABLE_COLUMNS,
+    self, APPENDS, Column, FOLLOWS_MIGRATIONS, JSON_KEYS, LAYOUT, OWNER, TABLE_COLUMNS,
 };
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::{Tls, TlsConfig, check_url};
 use regex::Regex;
 
+use crate::layout::{Encoding, Layout};
 use crate::location::check_location;
 use crate::url::{self, CATALOG_PREFIX, DEAD_LETTER_TOPIC, PASSWORD, URL};
 
@@ -27,6 +30,7 @@ pub(crate) const ON_NULL: &str = "behavior.on.null.values";
 pub(crate) const LOCATION: &str = "iceberg.tables.auto-create-location";
 pub(crate) const ROUNDS_DECIMALS: &str = "iceberg.tables.round-decimals";
 const OMITTED_FIELDS: &str = "headwater.table.omitted.fields";
+const HEADER_CONVERTER: &str = "header.converter";
 const BUFFER_BYTES: &str = "iceberg.buffer-bytes";
 const TYPE: &str = "iceberg.catalog.type";
 const URI: &str = "iceberg.catalog.uri";
@@ -257,13 +261,17 @@ settings! {
         _password: Option<Secret> = password(PASSWORD).low();
         owner: Option<String> = external(OWNER);
         topics: Vec<String> = external("topics");
+        key_converter: Option<String> = external("key.converter");
         value_converter: Option<String> = external("value.converter");
+        header_converter: Option<String> = external(HEADER_CONVERTER);
         /// The columns of the table, as JSON. CREATE SINK sets this.
         columns: Option<String> = string(TABLE_COLUMNS).low();
         /// Whether the table also loses the columns that the records no longer have.
         follows_migrations: bool = boolean(FOLLOWS_MIGRATIONS).default(false).low();
         /// Whether a text key is JSON with the table's key columns. A text value always is.
         has_json_keys: bool = boolean(JSON_KEYS).default(false).low();
+        /// The places of the columns in a record, as JSON, unless all are named fields.
+        layout: Option<String> = string(LAYOUT).low();
         /// Whether the input is a stream, each of whose records is a new row.
         appends: bool = boolean(APPENDS).default(false).low();
         /// If it is set, the table is the history of a captured table, and the topic is not compacted
@@ -280,10 +288,15 @@ impl Config {
         self.history_lag.is_some()
     }
 
-    /// CREATE SINK can tell which fields a stream leaves out on purpose only from Avro's schemas.
-    pub(crate) fn adds_fields_of_stream(&self) -> bool {
-        let converter = self.value_converter.as_deref().unwrap_or_default();
-        self.appends && !converter.ends_with("ProtobufConverter")
+    /// Whether a text value is an Avro string, and not JSON.
+    pub(crate) fn has_avro_values(&self) -> bool {
+        is_class(self.value_converter.as_ref(), "AvroConverter")
+    }
+
+    /// Whether a key is a number in the format KAFKA, which also stands for a date or a time.
+    pub(crate) fn has_binary_keys(&self) -> bool {
+        let names = ["IntegerConverter", "LongConverter"];
+        names.iter().any(|name| is_class(self.key_converter.as_ref(), name))
     }
 
     /// Whether a migration also drops and replaces columns.
@@ -305,6 +318,9 @@ pub(crate) struct Settings {
     pub declared: Option<Vec<Column>>,
     /// The paths of the fields that a stream leaves out on purpose, if CREATE SINK could tell.
     pub omitted_fields: Option<Vec<String>>,
+    pub layout: Layout,
+    /// The converter of the keys, if the sink can read its records from their bytes.
+    pub raw_key_converter: Option<&'static Plugin<dyn Converter>>,
     pub tls: Tls,
     /// The settings `iceberg.catalog.ssl.*`, under the names that an AWS client reads.
     pub aws_tls: Properties,
@@ -364,7 +380,18 @@ impl Settings {
         let aws_tls = properties.iter().filter_map(|(name, value)| {
             Some((format!("aws.ssl.{}", name.strip_prefix("iceberg.catalog.ssl.")?), value.clone()))
         });
+        let layout = parse_layout(&config)?;
+        let is_json_stream = declared.is_some()
+            && config.appends
+            && !config.follows_migrations
+            && config.route_field.is_none()
+            && layout == Layout::default()
+            && is_class(config.value_converter.as_ref(), "StringConverter")
+            && !properties.keys().any(|name| name.contains(".converter."));
+        let raw_key_converter = config.key_converter.as_deref().filter(|_| is_json_stream);
         let settings = Self {
+            layout,
+            raw_key_converter: raw_key_converter.and_then(converters::find),
             writer: match &config.owner {
                 Some(token) => token.clone(),
                 None => format!("connector-{}", context.connector_name()),
@@ -383,6 +410,13 @@ impl Settings {
             settings.check_name(table).map_err(|it| Problem::error(TABLES, it.message))?;
         }
         Ok(settings)
+    }
+
+    /// CREATE SINK can tell which fields a stream leaves out on purpose only from Avro's schemas.
+    pub(crate) fn adds_fields_of_stream(&self) -> bool {
+        self.config.appends
+            && self.layout.value == Encoding::Fields
+            && !is_class(self.config.value_converter.as_ref(), "ProtobufConverter")
     }
 
     /// In the worker's catalog, a table's name is also its directory.
@@ -442,6 +476,20 @@ pub(crate) fn implied(properties: &Properties) -> Properties {
         ]));
     }
     implied
+}
+
+fn is_class(converter: Option<&String>, name: &str) -> bool {
+    converter.is_some_and(|class| class.ends_with(name))
+}
+
+fn parse_layout(config: &Config) -> Result<Layout, Problem> {
+    let layout = config.layout.as_deref().map(serde_json::from_str::<Layout>).transpose();
+    let layout = layout.map_err(|_| refusal(LAYOUT, "is not a layout"))?.unwrap_or_default();
+    let keeps_bytes = is_class(config.header_converter.as_ref(), "ByteArrayConverter");
+    match layout.headers.is_empty() || keeps_bytes {
+        true => Ok(layout),
+        false => Err(refusal(HEADER_CONVERTER, "must be ByteArrayConverter for a header column")),
+    }
 }
 
 fn refusal(setting: &str, rule: impl std::fmt::Display) -> Problem {

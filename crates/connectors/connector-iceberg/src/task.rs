@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ConnectError, ErrorKind, Record, Result};
 use headwater_connector_api::{
-    Choice, Durable, Flush, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Choice, Durable, Flush, Partition, PutContext, RawRecord, SinkRecord, SinkTask, TopicInfo,
+    async_trait,
 };
 
 use crate::budget::{self, Share};
@@ -55,6 +56,8 @@ pub(crate) struct Task {
     pending_since: Option<Instant>,
     last_commit: Option<Instant>,
     is_within_transaction: bool,
+    /// Whether raw records were buffered since the last `put`, which decides about their commit.
+    has_raw_records: bool,
     memory: Share<'static>,
 }
 
@@ -78,6 +81,7 @@ impl Task {
             pending_since: None,
             last_commit: None,
             is_within_transaction: false,
+            has_raw_records: false,
             memory: budget::OF_PROCESS.share(),
         })
     }
@@ -107,7 +111,7 @@ impl Task {
     }
 
     async fn add_to(&mut self, name: &str, run: Run<'_>, put: &mut PutContext) -> Result<()> {
-        let Partition { topic: topic_name, index: partition } = &run.records[0].partition;
+        let partition = &run.records[0].partition;
         let mut records = (run.first_index..).zip(run.records).peekable();
         while !self.writers.contains_key(name) {
             let Some(&(index, _)) = records.peek() else { return Ok(()) };
@@ -116,21 +120,15 @@ impl Task {
             records.next_if(|_| !self.writers.contains_key(name));
         }
 
-        let writer = self.writers.get_mut(name).expect("it was just opened");
-        let topic = topic(&self.topics, topic_name)?;
-        let stored = writer.batch.to.next(&topic.id, &topic.origins, *partition);
-        if let Some(receipt) = &mut writer.receipt {
-            let first_offset = self.first_offsets[&(topic.id.clone(), *partition)];
-            if receipt.finds_loss((&topic.id, &topic.origins, *partition), stored, first_offset) {
-                self.catalog.context.report_gap(gaps::lost_rows(name));
-            }
-        }
+        let stored = self.next_offset(name, partition)?;
         if run.records[0].offset < stored {
-            let skipped = self.skipped.entry(run.records[0].partition.clone()).or_default();
+            let skipped = self.skipped.entry(partition.clone()).or_default();
             *skipped = stored.max(*skipped);
         }
 
-        let is_ordered = self.topics.len() == 1 && topic.partitions == 1;
+        let is_ordered =
+            self.topics.len() == 1 && self.topics.values().all(|it| it.partitions == 1);
+        let writer = self.writers.get_mut(name).expect("it was just opened");
         let mut next = stored;
         for (index, record) in records {
             if record.offset >= next {
@@ -142,19 +140,46 @@ impl Task {
         }
 
         if next > stored {
-            writer.batch.to.set(&topic.id, *partition, next);
-            if !writer.table.loaded.topics.contains(&**topic_name) {
-                writer.table.loaded.topics.insert(topic_name.to_string());
-            }
-            self.pending_since.get_or_insert_with(Instant::now);
+            self.advance(name, partition, next);
         }
         Ok(())
     }
 
+    fn note_first_offset(&mut self, partition: &Partition, offset: i64) -> Result<()> {
+        let topic_id = topic(&self.topics, &partition.topic)?.id.clone();
+        self.first_offsets.entry((topic_id, partition.index)).or_insert(offset);
+        Ok(())
+    }
+
+    /// The offset at which an open table continues. It reports a gap if the table has lost rows.
+    fn next_offset(&mut self, name: &str, partition: &Partition) -> Result<i64> {
+        let writer = self.writers.get_mut(name).expect("the table is open");
+        let (Topic { id, origins, .. }, index) =
+            (topic(&self.topics, &partition.topic)?, partition.index);
+        let stored = writer.batch.to.next(id, origins, index);
+
+        if let Some(receipt) = &mut writer.receipt {
+            let first_offset = self.first_offsets[&(id.clone(), index)];
+            if receipt.finds_loss((id, origins, index), stored, first_offset) {
+                self.catalog.context.report_gap(gaps::lost_rows(name));
+            }
+        }
+        Ok(stored)
+    }
+
+    /// Notes that a table's batch has the records below `next`. It follows [`Self::next_offset`].
+    fn advance(&mut self, name: &str, Partition { topic, index }: &Partition, next: i64) {
+        let writer = self.writers.get_mut(name).expect("the table is open");
+        writer.batch.to.set(&self.topics[&**topic].id, *index, next);
+        if !writer.table.loaded.topics.contains(&**topic) {
+            writer.table.loaded.topics.insert(topic.to_string());
+        }
+        self.pending_since.get_or_insert_with(Instant::now);
+    }
+
     async fn add(&mut self, run: Run<'_>, put: &mut PutContext) -> Result<()> {
         let SinkRecord { partition, offset, .. } = &run.records[0];
-        let topic_id = topic(&self.topics, &partition.topic)?.id.clone();
-        self.first_offsets.entry((topic_id, partition.index)).or_insert(*offset);
+        self.note_first_offset(partition, *offset)?;
 
         // Without a route field, all records have the route of the first.
         let catalog = Arc::clone(&self.catalog);
@@ -293,11 +318,35 @@ impl SinkTask for Task {
 
     fn has_postponed_writes(&self) -> bool {
         self.is_within_transaction
+            || self.has_raw_records
             || self.is_rewriting()
             || self.writers.values().any(TableWriter::needs_maintenance)
     }
 
+    fn reads_raw_records(&self) -> bool {
+        self.catalog.settings.raw_key_converter.is_some()
+    }
+
+    fn put_raw(&mut self, partition: &Partition, records: &[RawRecord<'_>]) -> usize {
+        let catalog = Arc::clone(&self.catalog);
+        let ([name], [first, ..]) = (&catalog.settings.tables[..], records) else { return 0 };
+
+        // Only `put` creates a table, and skips the records that it has.
+        let is_new = self.writers.contains_key(name)
+            && self.note_first_offset(partition, first.offset).is_ok()
+            && self.next_offset(name, partition).is_ok_and(|next| next <= first.offset);
+        let Some(writer) = self.writers.get_mut(name).filter(|_| is_new) else { return 0 };
+
+        let taken = &records[..writer.add_raw(partition, records)];
+        if let Some(last) = taken.last() {
+            self.advance(name, partition, last.offset + 1);
+            self.has_raw_records = true;
+        }
+        taken.len()
+    }
+
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
+        self.has_raw_records = false;
         if let Some(writer) = self.writers.values_mut().find(|writer| writer.needs_maintenance()) {
             writer.maintain().await?;
         }

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use headwater_connect_data::{ConnectError, Record, Result};
-use headwater_connector_api::{PutContext, SinkRecord, now_ms};
+use headwater_connector_api::{Partition, PutContext, RawRecord, SinkRecord, now_ms};
 use headwater_iceberg::change::Change;
 use headwater_iceberg::commit::{Batch, Offsets, Verdict};
 use headwater_iceberg::evolution::{Rules, evolve};
@@ -99,7 +99,7 @@ impl TableWriter {
         self.mapper.require_all_values(record)?;
         self.check_compaction(record);
 
-        let (row, unchanged, is_delete) = match operation {
+        let (mut row, unchanged, is_delete) = match operation {
             Operation::None => return Ok(()),
             Operation::Truncate => {
                 if !is_ordered {
@@ -113,11 +113,8 @@ impl TableWriter {
             Operation::Delete(row) => (row, Vec::new(), true),
         };
         if !self.table.catalog.settings.config.upserts {
-            let appends = match &mut self.appends {
-                Some(appends) => appends,
-                empty => empty.insert(Appends::new(self.table.metadata(), &self.schema)?),
-            };
-            self.buffered_bytes += appends.add(&self.schema, &row)?;
+            let appends = Appends::open(&mut self.appends, self.table.metadata(), &self.schema)?;
+            self.buffered_bytes += appends.add(&self.schema, &mut row, &[])?;
             return Ok(());
         }
 
@@ -127,6 +124,19 @@ impl TableWriter {
         }
         self.buffered_bytes += self.upserts.add(row, unchanged, is_delete);
         Ok(())
+    }
+
+    /// Buffers the first of a JSON stream's records, as far as they are plain, and counts them.
+    pub(crate) fn add_raw(&mut self, partition: &Partition, records: &[RawRecord<'_>]) -> usize {
+        let Self { table, schema, mapper, appends, buffered_bytes, .. } = self;
+        let Ok(buffer) = Appends::open(appends, table.metadata(), schema) else { return 0 };
+        let count = mapper.read_raw((partition, records), schema, |row, texts| {
+            *buffered_bytes += buffer.add(schema, row, texts).expect("no column is required");
+        });
+
+        // An empty buffer must not keep its schema.
+        appends.take_if(|_| *buffered_bytes == 0);
+        count
     }
 
     /// Compaction removes a record only for a later one, and only if both are older than the lag. So

@@ -30,14 +30,30 @@ pub struct Range {
 }
 
 impl Range {
+    #[inline]
     pub fn add(&mut self, value: &Datum) {
         self.values += 1;
-        if value.is_null() {
-            self.nulls += 1;
-        } else if value.is_nan() {
-            self.nans += 1;
-        } else {
-            self.widen(value);
+        // Most values are numbers, which need no general comparison.
+        match (value, &mut self.lower, &mut self.upper) {
+            (Datum::Integer(number), Datum::Integer(lower), Datum::Integer(upper)) => {
+                (*lower, *upper) = ((*lower).min(*number), (*upper).max(*number));
+            }
+            (Datum::Real(number), Datum::Real(lower), Datum::Real(upper))
+                if *lower < *number && *number < *upper => {}
+            (Datum::Null, ..) => self.nulls += 1,
+            _ if value.is_nan() => self.nans += 1,
+            _ => self.widen(value),
+        }
+    }
+
+    /// Adds a text, which is copied only if it becomes a bound.
+    #[inline]
+    pub fn add_text(&mut self, text: &str) {
+        match (&self.lower, &self.upper) {
+            (Datum::Text(lower), Datum::Text(upper)) if **lower <= *text && *text <= **upper => {
+                self.values += 1;
+            }
+            _ => self.add(&Datum::Text(text.into())),
         }
     }
 
@@ -53,12 +69,7 @@ impl Range {
     }
 
     fn widen(&mut self, value: &Datum) {
-        // Most columns have integers, which need no general comparison.
-        if let (Datum::Integer(lower), Datum::Integer(upper), Datum::Integer(number)) =
-            (&mut self.lower, &mut self.upper, value)
-        {
-            (*lower, *upper) = ((*lower).min(*number), (*upper).max(*number));
-        } else if self.lower.is_null() {
+        if self.lower.is_null() {
             (self.lower, self.upper) = (value.clone(), value.clone());
         } else if *value > self.upper {
             self.upper = value.clone();

@@ -235,7 +235,14 @@ fn parse_term(term: &str, schema: &Schema, field_id: i32) -> Result<PartitionFie
 pub struct Partitioner(Vec<(Vec<usize>, Type, Transform)>);
 
 impl Partitioner {
+    /// The indexes of the columns that have the sources.
+    #[inline]
+    pub fn columns(&self) -> impl Iterator<Item = usize> {
+        self.0.iter().filter_map(|(path, ..)| path.first().copied())
+    }
+
     /// Whether all rows are in one partition.
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -65,7 +65,7 @@ pub use problem::Problem;
 pub use put::{PutContext, PutHost};
 pub use signals::{Signal, SignalTopic};
 pub use sink::{Flush, SinkConnector, SinkTask};
-pub use sink_record::{Durable, Partition, SinkRecord, TopicInfo};
+pub use sink_record::{Durable, Partition, RawRecord, SinkRecord, TopicInfo};
 pub use source::{
     Boundary, RecordFailure, SourceBatch, SourceConnector, SourceTask, WriteObserver, WrittenRun,
 };

@@ -20,6 +20,8 @@ pub const TABLE_COLUMNS: &str = "headwater.table.columns";
 pub const FOLLOWS_MIGRATIONS: &str = "headwater.table.follows.migrations";
 /// The sink's setting that says whether a text key is JSON.
 pub const JSON_KEYS: &str = "headwater.table.json.keys";
+/// The sink's setting with the places of its columns in a record, unless all are named fields.
+pub const LAYOUT: &str = "headwater.table.layout";
 /// The sink's setting that says that each record is a new row, whatever its key is.
 pub const APPENDS: &str = "headwater.table.appends";
 /// The parameter of a field's schema in which a change event has the name of the column.

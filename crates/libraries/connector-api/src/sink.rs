@@ -8,7 +8,7 @@ use crate::connector::Connector;
 use crate::context::Context;
 use crate::destination::Destination;
 use crate::put::PutContext;
-use crate::sink_record::{Durable, SinkRecord, TopicInfo};
+use crate::sink_record::{Durable, Partition, RawRecord, SinkRecord, TopicInfo};
 use crate::tables::SinkTables;
 
 /// A sink connector plugin. A connector that can run several tasks returns `max_tasks`
@@ -83,6 +83,20 @@ pub trait SinkTask: Send {
     /// A sink that sends several requests [acknowledges](PutContext::acknowledge) its progress
     /// after each, and checks [`PutContext::should_yield`] before the next.
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable>;
+
+    /// Whether the worker offers records to [`Self::put_raw`] before it converts them. It does so
+    /// only for a connector without transforms.
+    fn reads_raw_records(&self) -> bool {
+        false
+    }
+
+    /// Buffers the first of these records exactly as the converters and `put` would, and returns
+    /// their number. It ends before a record that is unusual or bad, which the worker converts and
+    /// passes to `put` with those that follow it. The task then has
+    /// [postponed writes](Self::has_postponed_writes) until its next `put`.
+    fn put_raw(&mut self, _partition: &Partition, _records: &[RawRecord<'_>]) -> usize {
+        0
+    }
 
     /// Whether the task keeps records that it will try to write in a later `put`. The worker then
     /// calls `put` regularly, without records if there are none.

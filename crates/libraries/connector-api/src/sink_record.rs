@@ -37,6 +37,19 @@ pub struct SinkRecord {
     pub offset: i64,
 }
 
+/// A record without its headers, before the converters.
+#[derive(Clone, Copy, Debug)]
+pub struct RawRecord<'a> {
+    /// The record's offset in its partition.
+    pub offset: i64,
+    /// The record's timestamp, if it has one.
+    pub timestamp_ms: Option<i64>,
+    /// The bytes of the key.
+    pub key: Option<&'a [u8]>,
+    /// The bytes of the value; `None` for a tombstone.
+    pub value: Option<&'a [u8]>,
+}
+
 /// A sink task's report of which records are durable, meaning that they would survive a crash of
 /// the worker and of the external system. Only their offsets are committed.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -235,6 +235,13 @@ impl Pipeline {
         }
     }
 
+    /// Whether [`Self::decode`] can neither change nor refuse a record that the converters of its
+    /// key and its value accept.
+    pub(crate) fn only_converts(&self) -> bool {
+        let infallible = [".SimpleHeaderConverter", ".StringConverter", ".ByteArrayConverter"];
+        self.transforms.is_empty() && infallible.iter().any(|it| self.header.class.ends_with(it))
+    }
+
     pub(crate) fn has_decoded_update(&self) -> bool {
         self.has_decoded_update
     }

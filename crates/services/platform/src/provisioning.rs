@@ -112,21 +112,69 @@ pub enum Rows {
     /// The same records, each of which is a new row in the history of that table.
     History { connector: String, table: TableName },
     /// Rows with these columns. A missing field is NULL, and other fields are ignored.
-    Declared { columns: Vec<Column>, key_format: Format, value_format: Format },
+    Declared(DeclaredRows),
     /// The records of a stream, each of which is a new row with these columns.
-    Events { columns: Vec<Column>, key_format: Format, value_format: Format },
+    Events(DeclaredRows),
 }
 
-impl Rows {
-    pub fn has_protobuf(&self) -> bool {
-        match self {
-            Rows::Captured { .. } | Rows::History { .. } => false,
-            Rows::Declared { key_format, value_format, .. }
-            | Rows::Events { key_format, value_format, .. } => {
-                [key_format, value_format].contains(&&Format::Protobuf)
-            }
-        }
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeclaredRows {
+    pub columns: Vec<Column>,
+    pub key_format: Format,
+    pub value_format: Format,
+    #[serde(default, skip_serializing_if = "Layout::is_plain")]
+    pub layout: Layout,
+}
+
+impl DeclaredRows {
+    /// What these rows have that only a sink into Iceberg reads, and only from format level 5 on.
+    pub fn lake_feature(&self) -> Option<&'static str> {
+        let of_format = |format| match format {
+            Format::JsonSr => Some("the format JSON_SR"),
+            Format::Protobuf => Some("the format PROTOBUF"),
+            Format::Delimited => Some("the format DELIMITED"),
+            Format::Avro | Format::Json | Format::Kafka | Format::RowId => None,
+        };
+        let is_day_or_time = |it: &Column| {
+            it.is_key && matches!(it.column_type, ColumnType::Date | ColumnType::Time)
+        };
+        let has_binary_time =
+            self.key_format == Format::Kafka && self.columns.iter().any(is_day_or_time);
+
+        (of_format(self.key_format).or(of_format(self.value_format)))
+            .or(has_binary_time.then_some("a DATE or TIME key in the format KAFKA"))
+            .or((self.layout.value != Encoding::Fields).then_some("an unwrapped value"))
+            .or((!self.layout.headers.is_empty()).then_some("a header column"))
     }
+}
+
+/// The places of the columns in a record. The Iceberg sink reads it from a setting.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Layout {
+    pub key: Encoding,
+    pub value: Encoding,
+    /// By field, the header that a column has; `None` for the list of all headers.
+    pub headers: BTreeMap<String, Option<String>>,
+}
+
+impl Layout {
+    pub fn is_plain(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// How a key or a value holds its columns.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Encoding {
+    /// Named fields. A key with one column can also be that column's value.
+    #[default]
+    Fields,
+    /// The value of the only column, in JSON or Avro.
+    Unwrapped,
+    /// The same in [`Format::Kafka`], where a text is not JSON.
+    Kafka,
+    Delimited(char),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,8 +183,12 @@ pub enum Format {
     Avro,
     /// JSON without a schema.
     Json,
+    /// JSON with the id of its schema.
+    JsonSr,
     Protobuf,
-    /// A key of one column, as Kafka's serializer for its type writes it.
+    /// A line of CSV, whose delimiter the [`Layout`] has.
+    Delimited,
+    /// One column, as Kafka's serializer for its type writes it.
     Kafka,
     /// The text key of a materialized view.
     RowId,

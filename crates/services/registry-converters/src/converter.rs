@@ -62,6 +62,8 @@ enum Reader {
     Avro(avro::Reader),
     Protobuf(protobuf::Reader),
     Json(json_schema::Reader),
+    /// It leaves the JSON to the sink, with the schema if that has logical types.
+    Text(Option<Schema>),
 }
 
 fn failure(error: headwater_serdes::Error) -> ConnectError {
@@ -373,7 +375,10 @@ impl RegistryConverter {
     ) -> Result<SchemaAndValue> {
         self.read_losses = self.read_losses.map(|_| ReadLosses::default());
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
-        let frame = Frame::read(id_header, bytes).map_err(bad_record)?;
+        let frame = match Frame::read(id_header, bytes) {
+            Err(_) if self.options.keeps_json_text => return json_schema::as_text(bytes, None),
+            frame => frame.map_err(bad_record)?,
+        };
 
         let subject = topic_subject(topic, if self.is_key { Part::Key } else { Part::Value });
         let registered = self.client.schema_in(&subject, frame.id).await.map_err(failure)?;
@@ -424,11 +429,14 @@ impl RegistryConverter {
         Ok(match self.format {
             SchemaType::Avro => Reader::Avro(avro::Reader::new(parsed, &self.options)?),
             SchemaType::Protobuf => Reader::Protobuf(protobuf::Reader::new(codec, &self.options)?),
-            SchemaType::Json => Reader::Json(json_schema::Reader::new(
-                parsed.canonical(),
-                &registered.dependencies().iter().cloned().collect(),
-                &self.options,
-            )?),
+            SchemaType::Json => {
+                let references = registered.dependencies().iter().cloned().collect();
+                let (text, options) = (parsed.canonical(), &self.options);
+                match options.keeps_json_text {
+                    true => Reader::Text(json_schema::logical_types(text, &references, options)?),
+                    false => Reader::Json(json_schema::Reader::new(text, &references, options)?),
+                }
+            }
         })
     }
 }
@@ -437,6 +445,7 @@ impl Reader {
     fn read(&self, record: &[u8], losses: Option<&mut ReadLosses>) -> Result<SchemaAndValue> {
         match self {
             Self::Avro(reader) => reader.read(record),
+            Self::Text(schema) => json_schema::as_text(record, schema.clone()),
             Self::Protobuf(reader) => {
                 reader.read(record, losses.unwrap_or(&mut Default::default()))
             }

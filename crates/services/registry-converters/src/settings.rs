@@ -177,6 +177,7 @@ settings! {
         /// Whether every property that is not required is read as optional.
         nonrequired_is_optional: bool = boolean("use.optional.for.nonrequired").default(false).low();
         /// Whether each record is validated against its JSON Schema.
+        keeps_text: bool = boolean("headwater.keep.json.text").default(false).low();
         validates: bool = boolean("json.fail.invalid.schema").default(false).low();
         .define(only("flatten.singleton.unions", true));
         .define(only("preserve.additional.properties", false));
@@ -232,6 +233,7 @@ pub(crate) struct Options {
     pub allows_other_properties: bool,
     pub nonrequired_is_optional: bool,
     pub validates_json: bool,
+    pub keeps_json_text: bool,
 }
 
 impl Options {
@@ -282,6 +284,7 @@ impl Options {
             allows_other_properties: json.allows_other_properties,
             nonrequired_is_optional: json.nonrequired_is_optional,
             validates_json: json.validates,
+            keeps_json_text: json.keeps_text,
         })
     }
 }

@@ -42,11 +42,34 @@ impl RowGroup {
         }
     }
 
-    pub(crate) fn push(&mut self, fields: &[Field], row: &[Datum]) -> Result<()> {
+    /// A column's entry in `texts`, if any, is its value.
+    pub(crate) fn push(
+        &mut self,
+        fields: &[Field],
+        row: &[Datum],
+        texts: &[Option<&str>],
+    ) -> Result<()> {
         let mut first = 0;
-        for ((field, value), range) in fields.iter().zip(row).zip(&mut self.ranges) {
-            first += split(&mut self.columns[first..], field, value, Levels::default())?;
-            if field.ty.is_primitive() {
+        for (at, ((field, value), range)) in
+            fields.iter().zip(row).zip(&mut self.ranges).enumerate()
+        {
+            let text = texts.get(at).copied().flatten();
+            if text.is_none() && matches!(value, Datum::Null | Datum::Nested(_)) {
+                first += split(&mut self.columns[first..], field, value, Levels::default())?;
+                if field.ty.is_primitive() {
+                    range.add(value);
+                }
+                continue;
+            }
+
+            let column = &mut self.columns[first];
+            first += 1;
+            column.push_levels(Levels::of_column(!field.is_required));
+            if let Some(text) = text {
+                column.push_bytes(text.as_bytes())?;
+                range.add_text(text);
+            } else {
+                push_scalar(column, &field.ty, value)?;
                 range.add(value);
             }
         }
@@ -103,7 +126,7 @@ impl FileWriter {
     }
 
     pub(crate) fn push(&mut self, row: &[Datum]) -> Result<()> {
-        self.open.push(&self.fields, row)?;
+        self.open.push(&self.fields, row, &[])?;
         if self.open.rows % ROWS_PER_CHECK == 0 && self.open.bytes() >= self.row_group_bytes {
             self.end_row_group()?;
         }
@@ -253,6 +276,7 @@ fn split(
     Ok(count)
 }
 
+#[inline(always)]
 fn push_scalar(column: &mut Column, ty: &Type, value: &Datum) -> Result<()> {
     let data = &mut column.data;
     match (value, ty) {

@@ -9,6 +9,7 @@ use headwater_iceberg::evolution::Rules;
 use headwater_iceberg::schema::{Field, Type};
 
 use super::{Mapper, RECORD_COLUMNS, Shape, types};
+use crate::layout::Part;
 
 /// The fields of a record that no declared column reads, each with the name of its column.
 pub(super) type AddedFields = Vec<(usize, String)>;
@@ -29,7 +30,8 @@ impl Mapper {
             if let Some(column) = declared.iter().find(|it| it.field.to_lowercase() == path) {
                 let known = types::declared_type(&column.schema);
                 let grown = self.grown_type(&path, Some(&known), &ty);
-                let is_wider = !column.is_key && grown != known;
+                let is_value = self.catalog.settings.layout.part_of(column) == Part::Value;
+                let is_wider = is_value && grown != known;
                 fields.extend(is_wider.then(|| Field::new(&column.name, grown)));
             } else if self.is_added(&path) {
                 let is_taken = RECORD_COLUMNS.iter().any(|(name, _)| *name == path)

@@ -64,7 +64,7 @@ fn infer(input: Input<'_>, names: &Names, depth: usize) -> Option<Type> {
 
 fn scalar(input: Input<'_>) -> Option<Type> {
     Some(match input {
-        Input::Json(text) => match text.as_bytes().first()? {
+        Input::Json(text, _) => match text.as_bytes().first()? {
             b'n' | b'[' | b'{' => return None,
             b't' | b'f' => Type::Boolean,
             b'"' => Type::String,

@@ -64,6 +64,10 @@ fn accepts_primitive(column: &Type, value: &Type, origin: Origin) -> bool {
     }
 }
 
+pub(super) fn is_temporal(ty: &Type) -> bool {
+    matches!(ty, Type::Date | Type::Time | Type::Timestamp | Type::TimestampTz)
+}
+
 pub(super) fn is_number(ty: &Type) -> bool {
     matches!(ty, Type::Int | Type::Long | Type::Float | Type::Double | Type::Decimal { .. })
 }

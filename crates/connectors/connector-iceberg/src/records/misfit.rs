@@ -16,10 +16,13 @@ const DEAD_LETTERS: &str =
 
 impl Mapper {
     pub(super) fn not_a_row(&self) -> ConnectError {
-        const CAUSE: &str = "The record's value must be a struct, a map or a JSON object.";
+        self.unreadable("The record's value must be a struct, a map or a JSON object.")
+    }
+
+    pub(super) fn unreadable(&self, cause: impl std::fmt::Display) -> ConnectError {
         match self.config().appends {
-            true => ConnectError::data(format!("{CAUSE} {DEAD_LETTERS}")),
-            false => ConnectError::data(CAUSE),
+            true => ConnectError::data(format!("{cause} {DEAD_LETTERS}")),
+            false => ConnectError::data(cause.to_string()),
         }
     }
 

@@ -7,10 +7,12 @@
 //! | `names.rs` | the column of each field |
 //! | `values.rs`, `kinds.rs`, `rounding.rs`, `misfit.rs` | the conversion of each value, and its refusal |
 //! | `shapes.rs`, `types.rs`, `inference.rs` | new columns, with and without a schema |
-//! | `declared.rs`, `json_row.rs`, `growth.rs` | the columns that CREATE SINK has declared |
+//! | `declared.rs`, `json_row.rs`, `delimited.rs`, `growth.rs` | the columns that CREATE SINK has declared |
+//! | `raw.rs` | the fast path from the bytes of a JSON stream |
 //! | `history.rs` | the columns of a captured table's history |
 
 mod declared;
+mod delimited;
 mod events;
 mod growth;
 mod history;
@@ -20,6 +22,7 @@ mod keys;
 mod kinds;
 mod misfit;
 mod names;
+mod raw;
 mod rounding;
 mod routing;
 mod shapes;
@@ -355,7 +358,7 @@ impl Mapper {
             Input::Value(value, _) if self.unavailable.matches(value) => return true,
             Input::Value(_, Some(_)) => None,
             Input::Value(value, None) => value.as_str(),
-            Input::Json(json) => Some(json.trim_matches(['[', '"', ']'])),
+            Input::Json(json, _) => Some(json.trim_matches(['[', '"', ']'])),
         };
         matches!(text, Some(UNAVAILABLE | UNAVAILABLE_IN_BASE64))
     }

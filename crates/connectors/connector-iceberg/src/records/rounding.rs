@@ -48,7 +48,7 @@ pub(super) fn rounded(input: Input<'_>, ty: &Type, conversion: &Conversion) -> O
 
 fn number(input: Input<'_>) -> Option<BigDecimal> {
     let text = input.text().or_else(|| match input {
-        Input::Json(text) => Some(text.into()),
+        Input::Json(text, _) => Some(text.into()),
         Input::Value(value, schema) => values::text(value, schema).map(Into::into),
     });
     text.filter(|it| it.len() <= MAX_NUMBER_BYTES)?.parse().ok()

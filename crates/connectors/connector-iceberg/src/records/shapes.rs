@@ -40,7 +40,7 @@ impl Mapper {
         };
         let schema = row.schema();
         if self.is_declared() {
-            let grows = self.config().adds_fields_of_stream();
+            let grows = self.catalog.settings.adds_fields_of_stream();
             return Ok(if grows { self.grown_shape(schema) } else { None });
         }
         if self.written_schemas.get(schema).is_some() {

@@ -2,24 +2,25 @@
 //! `rounding.rs` has the exceptions.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use headwater_connect_data::bigdecimal::ToPrimitive as _;
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{BigDecimal, Defaults, Schema, Value, decimal_from_bytes};
+use headwater_connect_data::{BigDecimal, Defaults, Logical, Schema, Value, decimal_from_bytes};
 use headwater_iceberg::datum::Datum;
 use headwater_iceberg::schema::{Field, Type};
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::temporal::Pieces;
-use serde::de::{MapAccess, Visitor};
+use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer as _};
 use serde_json::value::RawValue;
 
-use super::kinds::{Origin, is_number};
+use super::kinds::{Origin, accepts, is_number, is_temporal};
 use super::names::Names;
 use super::rounding::rounded;
-use super::types::{avro_type, debezium_name};
+use super::types::{VARIABLE_DECIMAL, avro_type, debezium_name};
 
 pub(super) const MICROSECOND: i128 = 1000;
 const MILLISECOND: i128 = 1_000_000;
@@ -45,7 +46,8 @@ pub(super) struct Conversion {
 #[derive(Clone, Copy)]
 pub(super) enum Input<'a> {
     Value(&'a Value, Option<&'a Schema>),
-    Json(&'a str),
+    /// The schema says which numbers have a unit or a scale. Only JSON_SR has such a one.
+    Json(&'a str, Option<&'a Schema>),
 }
 
 pub(super) type Member<'a> = (Cow<'a, str>, Input<'a>);
@@ -67,7 +69,7 @@ impl<'a> Visitor<'a> for JsonObject {
     fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let mut members = Vec::with_capacity(USUAL_MEMBERS);
         while let Some((Name(name), value)) = map.next_entry::<Name<'a>, &RawValue>()? {
-            members.push((name, Input::Json(value.get())));
+            members.push((name, Input::Json(value.get(), None)));
         }
         Ok(members)
     }
@@ -87,7 +89,7 @@ pub(super) fn member<'a>(members: &[Member<'a>], wanted: &str) -> Option<Input<'
 impl<'a> Input<'a> {
     /// A record's key or value, which is JSON if it is a text.
     pub(super) fn row(value: &'a Value) -> Self {
-        value.as_str().map_or(Self::Value(value, None), Self::Json)
+        value.as_str().map_or(Self::Value(value, None), |text| Self::Json(text, None))
     }
 
     /// The same for a row within a change event, which is JSON in those of MongoDB.
@@ -99,7 +101,7 @@ impl<'a> Input<'a> {
     pub(super) fn get(self, name: &str) -> Option<Self> {
         match self {
             Self::Value(value, _) => Some(Self::Value(value.get(name)?, None)),
-            Self::Json(text) => {
+            Self::Json(text, _) => {
                 let is_quoted = |(at, _): (usize, &str)| {
                     text[..at].ends_with('"') && text[at + name.len()..].starts_with('"')
                 };
@@ -112,16 +114,23 @@ impl<'a> Input<'a> {
     pub(super) fn text(self) -> Option<Cow<'a, str>> {
         match self {
             Self::Value(value, _) => value.as_str().map(Cow::from),
-            Self::Json(json) => serde_json::from_str(json).ok().map(|Name(text)| text),
+            Self::Json(json, _) => serde_json::from_str(json).ok().map(|Name(text)| text),
         }
     }
 
     /// The fields of a struct, or the entries of a map or of a JSON object.
     pub(super) fn members(self) -> Option<Vec<Member<'a>>> {
         match self {
-            Self::Json(text) => {
+            Self::Json(text, schema) => {
                 let mut parser = serde_json::Deserializer::from_str(text);
-                parser.deserialize_map(JsonObject).ok().filter(|_| parser.end().is_ok())
+                let mut members = parser.deserialize_map(JsonObject).ok()?;
+                for (name, input) in members.iter_mut().take_while(|_| schema.is_some()) {
+                    if let (Self::Json(_, of_member), Some(schema)) = (input, schema) {
+                        *of_member =
+                            schema.field(name).map(|it| &it.schema).or(schema.value_schema());
+                    }
+                }
+                parser.end().ok().map(|()| members)
             }
             Self::Value(Value::Struct(fields), _) => {
                 let fields = fields.iter();
@@ -145,14 +154,20 @@ impl<'a> Input<'a> {
     }
 
     pub(super) fn is_null(self) -> bool {
-        matches!(self, Self::Json("null") | Self::Value(Value::Null, _))
+        matches!(self, Self::Json("null", _) | Self::Value(Value::Null, _))
+    }
+
+    /// False for a text that is not JSON. The members of a valid one need no such check.
+    pub(super) fn is_valid(self) -> bool {
+        !matches!(self, Self::Json(text, _) if serde_json::from_str::<IgnoredAny>(text).is_err())
     }
 
     pub(super) fn items(self) -> Option<Vec<Self>> {
         match self {
-            Self::Json(text) => {
+            Self::Json(text, schema) => {
                 let items: Vec<&RawValue> = serde_json::from_str(text).ok()?;
-                Some(items.into_iter().map(|item| Self::Json(item.get())).collect())
+                let schema = schema.and_then(Schema::value_schema);
+                Some(items.into_iter().map(|item| Self::Json(item.get(), schema)).collect())
             }
             Self::Value(Value::Array(items), schema) => {
                 let schema = schema.and_then(Schema::value_schema);
@@ -162,17 +177,37 @@ impl<'a> Input<'a> {
         }
     }
 
+    /// The entries of a map that Connect has written as a JSON array of keys and values.
+    fn entries(self) -> Option<Vec<Member<'a>>> {
+        let Self::Json(_, schema) = self else { return None };
+        let entry = |item: Self| {
+            let Self::Json(key, _) = member(&item.members()?, "key")? else { return None };
+            let Self::Json(value, _) = member(&item.members()?, "value")? else { return None };
+            let name = Self::Json(key, None).text().or((key != "null").then_some(key.into()))?;
+            Some((name, Self::Json(value, schema.and_then(Schema::value_schema))))
+        };
+
+        // As in an object, the last value of a key counts.
+        let entries = self.items()?.into_iter().map(entry);
+        Some(entries.collect::<Option<BTreeMap<_, _>>>()?.into_iter().collect())
+    }
+
     /// The same value in the type of `field`; `None` if that cannot hold it.
     pub(super) fn convert(self, field: &Field, conversion: &Conversion) -> Option<Datum> {
         let input = match self {
             Self::Value(value, Some(schema)) => {
                 Self::Value(conversion.defaults.resolve(value, schema), Some(schema))
             }
+            Self::Json(text, Some(schema)) if has_logical_type(text, schema, &field.ty) => {
+                let value = json::read(text, Some(schema), Options::default()).ok();
+                let value = value.filter(|_| accepts(&field.ty, schema, conversion))?;
+                return Input::Value(&value, Some(schema)).convert(field, conversion);
+            }
             other => other,
         };
 
         let nested: Option<Box<[Datum]>> = match (input, &field.ty) {
-            (Self::Json("null") | Self::Value(Value::Null, _), _) => {
+            (Self::Json("null", _) | Self::Value(Value::Null, _), _) => {
                 return (!field.is_required).then_some(Datum::Null);
             }
             (_, Type::List(element)) => {
@@ -187,7 +222,9 @@ impl<'a> Input<'a> {
                     .collect()
             }
             (_, Type::Map(entry)) => {
-                let parts = input.members()?.into_iter().flat_map(|(key, value)| {
+                let is_declared = conversion.origin == Origin::Declaration;
+                let members = input.members().or_else(|| input.entries().filter(|_| is_declared));
+                let parts = members?.into_iter().flat_map(|(key, value)| {
                     [
                         scalar(&(*key).into(), None, &entry[0].ty),
                         value.convert(&entry[1], conversion),
@@ -199,7 +236,9 @@ impl<'a> Input<'a> {
                 let members = input.members()?;
                 let value = |it: &Field| {
                     let found = conversion.names.field(it, &members, |(name, _)| name);
-                    found.map_or(Self::Json("null"), |(_, input)| *input).convert(it, conversion)
+                    found
+                        .map_or(Self::Json("null", None), |(_, input)| *input)
+                        .convert(it, conversion)
                 };
                 fields.iter().map(value).collect()
             }
@@ -215,13 +254,13 @@ impl<'a> Input<'a> {
 
     fn exact(self, ty: &Type) -> Option<Datum> {
         match self {
-            Self::Json(text) if text.starts_with('"') => {
+            Self::Json(text, _) if text.starts_with('"') => {
                 match text[1..].strip_suffix('"').filter(|it| !it.contains('\\')) {
                     Some(unescaped) => from_text(unescaped, ty),
                     None => from_text(&serde_json::from_str::<String>(text).ok()?, ty),
                 }
             }
-            Self::Json(text) => parse(text, ty),
+            Self::Json(text, _) => parse(text, ty),
             Self::Value(value, schema) => scalar(value, schema, ty),
         }
     }
@@ -230,11 +269,23 @@ impl<'a> Input<'a> {
     /// microseconds and nanoseconds are.
     fn has_other_unit(self) -> bool {
         let count = match self {
-            Self::Json(text) => text.parse().ok(),
+            Self::Json(text, _) => text.parse().ok(),
             Self::Value(value, schema) => value.as_i64().filter(|_| schema.is_none()),
         };
         let is_finite = |it: &i64| !INFINITE_MILLISECONDS.contains(&i128::from(*it));
         count.filter(is_finite).is_some_and(|it| !FOUR_DIGIT_YEARS_MS.contains(&it))
+    }
+}
+
+/// Whether only its schema says what a JSON value means in a column of this type. A column of
+/// another type gets the stored number or text, as in SQL.
+fn has_logical_type(json: &str, schema: &Schema, ty: &Type) -> bool {
+    let name = debezium_name(schema);
+    match schema.logical() {
+        Some(Logical::Decimal { .. }) => is_number(ty) && json.starts_with('"'),
+        None if name == VARIABLE_DECIMAL => is_number(ty) && json.starts_with('{'),
+        None if !name.starts_with("time.") => false,
+        _ => is_temporal(ty) && json.parse::<i64>().is_ok(),
     }
 }
 

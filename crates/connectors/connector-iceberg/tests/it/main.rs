@@ -7,6 +7,7 @@ mod history;
 mod hosted;
 mod inputs;
 mod published;
+mod raw;
 mod records;
 mod rest;
 mod shapes;

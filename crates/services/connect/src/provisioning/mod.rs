@@ -12,14 +12,14 @@ use std::collections::BTreeMap;
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::provisioning::{
-    self as api, APPENDS, ColumnRequest, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner,
+    self as api, APPENDS, ColumnRequest, FOLLOWS_MIGRATIONS, JSON_KEYS, LAYOUT, OWNER, Provisioner,
     TABLE_COLUMNS, properties,
 };
 use headwater_connector_api::tables::{CapturedTable, Listing};
 use headwater_connector_api::{Fields, Plugin, SourceOffsets};
 use headwater_host::platform::provisioning::{
-    Column, ColumnType, Format, OWNER_CLUSTER, Plan, Rows, SinkRequest, SourceRequest,
-    TableColumns, TableName,
+    Column, ColumnType, DeclaredRows, Format, OWNER_CLUSTER, Plan, Rows, SinkRequest,
+    SourceRequest, TableColumns, TableName,
 };
 
 use crate::capture::TOMBSTONE_RETENTION_MS;
@@ -28,8 +28,10 @@ use crate::config::{ConnectorConfig, variables};
 use crate::worker::Worker;
 
 const AVRO: &str = "io.confluent.connect.avro.AvroConverter";
+const JSON_SR: &str = "io.confluent.connect.json.JsonSchemaConverter";
 const PROTOBUF: &str = "io.confluent.connect.protobuf.ProtobufConverter";
 const TEXT: &str = "org.apache.kafka.connect.storage.StringConverter";
+const BYTES: &str = "ByteArrayConverter";
 const MAX_RECORD_BYTES: &str = "33554432";
 /// How long the sink of a history may be behind before compaction can remove an unread change.
 const HISTORY_LAG_MS: &str = "604800000";
@@ -40,9 +42,13 @@ const TOPIC_SETTINGS: [(&str, &str); 3] = [
     ("max.message.bytes", MAX_RECORD_BYTES),
 ];
 
-/// The settings that make the converter read a message as SQL does.
-const PROTOBUF_OPTIONS: [&str; 3] =
-    ["flatten.unions", "wrapper.for.nullables", "headwater.micro.timestamps"];
+/// The settings that make a converter read a record as SQL does.
+const CONVERTER_OPTIONS: [(&str, &str); 4] = [
+    (PROTOBUF, "flatten.unions"),
+    (PROTOBUF, "wrapper.for.nullables"),
+    (PROTOBUF, "headwater.micro.timestamps"),
+    (JSON_SR, "headwater.keep.json.text"),
+];
 
 const SOURCE_SETTINGS: &[(&str, &str)] = &[
     ("transforms", "row"),
@@ -246,8 +252,7 @@ impl<'a> Draft<'a> {
                     (columns, _) => api::Column::format_list(&columns?)?,
                 }
             }
-            Rows::Declared { columns, key_format, value_format }
-            | Rows::Events { columns, key_format, value_format } => {
+            Rows::Declared(rows) | Rows::Events(rows) => {
                 let is_lake = self.writes_lake_tables();
                 if matches!(request.rows, Rows::Events { .. }) {
                     if !is_lake {
@@ -258,20 +263,15 @@ impl<'a> Draft<'a> {
                     self.set(&[(APPENDS, "true")]);
                 }
 
-                if request.rows.has_protobuf() && !is_lake {
-                    return Err(ConnectError::config(
-                        "Only a sink into Iceberg reads the format PROTOBUF. Create the sink from \
-                         a materialized view.",
-                    ));
+                if let Some(feature) = rows.lake_feature().filter(|_| !is_lake) {
+                    return Err(ConnectError::config(format!(
+                        "Only a sink into Iceberg reads {feature}. Create the sink from a \
+                         materialized view."
+                    )));
                 }
 
-                for (name, value) in converters(columns, *key_format, *value_format)? {
-                    self.set(&[(name, value)]);
-                    for option in PROTOBUF_OPTIONS.iter().filter(|_| value == PROTOBUF) {
-                        self.set(&[(&format!("{name}.{option}"), "true")]);
-                    }
-                }
-                let columns = columns.iter().map(|it| columns::declared(it, is_lake));
+                self.set_formats(rows)?;
+                let columns = rows.columns.iter().map(|it| columns::declared(it, is_lake));
                 api::Column::format_list(&Vec::from_iter(columns))?
             }
         };
@@ -286,6 +286,28 @@ impl<'a> Draft<'a> {
         self.inspect(std::slice::from_ref(&request.table), &[]).await?;
         self.check_address().await?;
         Ok(self.plan)
+    }
+
+    fn set_formats(&mut self, rows: &DeclaredRows) -> Result<()> {
+        let is_value = |it: &&Column| !it.is_key && !rows.layout.headers.contains_key(&it.field);
+        let key = converter(rows.key_format, rows.columns.iter().filter(|it| it.is_key))?;
+        let value = converter(rows.value_format, rows.columns.iter().filter(is_value))?;
+        for (name, class) in [("key.converter", key), ("value.converter", value)] {
+            self.set(&[(name, class)]);
+            for (_, option) in CONVERTER_OPTIONS.iter().filter(|(of, _)| *of == class) {
+                self.set(&[(&format!("{name}.{option}"), "true")]);
+            }
+        }
+
+        let has_json_keys = matches!(rows.key_format, Format::Json | Format::JsonSr);
+        self.set(&[(JSON_KEYS, &has_json_keys.to_string())]);
+        if !rows.layout.is_plain() {
+            self.set(&[(LAYOUT, &serde_json::json!(rows.layout).to_string())]);
+        }
+        if !rows.layout.headers.is_empty() {
+            self.set(&[("header.converter", BYTES)]);
+        }
+        Ok(())
     }
 
     fn keep_history(&mut self) -> Result<()> {
@@ -468,34 +490,23 @@ fn require_own_topics(listing: &Listing) -> Result<()> {
     Ok(())
 }
 
-/// The sink parses JSON itself, because a converter without a schema would round decimals.
-fn converters(
-    columns: &[Column],
-    key: Format,
-    value: Format,
-) -> Result<[(&'static str, &'static str); 3]> {
-    let key_types = Vec::from_iter(columns.iter().filter(|it| it.is_key).map(|it| &it.column_type));
-    let key_converter = match (key, &key_types[..]) {
-        (_, []) => "ByteArrayConverter",
+/// The converter of a key or a value with these columns. The sink parses JSON itself, because a
+/// converter would round decimals.
+fn converter<'a>(
+    format: Format,
+    columns: impl Iterator<Item = &'a Column>,
+) -> Result<&'static str> {
+    use ColumnType::{Bigint, Bytes, Date, Double, Integer, Time, Timestamp};
+
+    Ok(match (format, &Vec::from_iter(columns.map(|it| &it.column_type))[..]) {
         (Format::Avro, _) => AVRO,
         (Format::Protobuf, _) => PROTOBUF,
-        (Format::Json, _) => TEXT,
-        (Format::RowId | Format::Kafka, [ColumnType::String]) => TEXT,
-        (Format::Kafka, [ColumnType::Integer]) => "IntegerConverter",
-        (Format::Kafka, [ColumnType::Bigint | ColumnType::Timestamp]) => "LongConverter",
-        (Format::Kafka, [ColumnType::Double]) => "DoubleConverter",
-        (Format::Kafka, [ColumnType::Bytes]) => "ByteArrayConverter",
-        _ => return Err(ConnectError::config("The key's format cannot hold its columns.")),
-    };
-    let value_converter = match value {
-        Format::Avro => AVRO,
-        Format::Protobuf => PROTOBUF,
-        Format::Json => TEXT,
-        _ => return Err(ConnectError::config("A sink reads values in AVRO, JSON or PROTOBUF.")),
-    };
-    Ok([
-        ("key.converter", key_converter),
-        (JSON_KEYS, if key == Format::Json { "true" } else { "false" }),
-        ("value.converter", value_converter),
-    ])
+        (Format::JsonSr, _) => JSON_SR,
+        (Format::Json | Format::Delimited, _) | (_, [ColumnType::String]) => TEXT,
+        (_, [] | [Bytes]) => BYTES,
+        (_, [Integer | Date | Time]) => "IntegerConverter",
+        (_, [Bigint | Timestamp]) => "LongConverter",
+        (_, [Double]) => "DoubleConverter",
+        _ => return Err(ConnectError::config("The format KAFKA cannot hold these columns.")),
+    })
 }

@@ -5,7 +5,7 @@ mod read;
 mod read_schema;
 mod write;
 
-pub(crate) use read::Reader;
+pub(crate) use read::{Reader, as_text, logical_types};
 pub(crate) use write::schema_text;
 
 /// The Connect schema name of a struct that represents a JSON Schema `oneOf`, with one field for

@@ -46,9 +46,7 @@ impl Reader {
     }
 
     pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
-        let text = str::from_utf8(record).map_err(|error| {
-            ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
-        })?;
+        let text = utf8(record)?;
         let value = if self.is_slow {
             read_slowly(text.trim(), &self.schema, self.options)
         } else {
@@ -61,6 +59,32 @@ impl Reader {
     pub fn find_losses(&self, record: &[u8], losses: &mut ReadLosses) {
         find_losses(str::from_utf8(record).unwrap_or_default().trim(), &self.schema, losses);
     }
+}
+
+fn utf8(record: &[u8]) -> Result<&str> {
+    str::from_utf8(record)
+        .map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error))
+}
+
+/// The Connect schema of a JSON Schema that gives a number a unit or a scale. Any other is not
+/// needed to read the JSON, and so may also be recursive.
+pub(crate) fn logical_types(
+    text: &str,
+    references: &BTreeMap<String, String>,
+    options: &Options,
+) -> Result<Option<Schema>> {
+    let has_logical_type = |text: &str| {
+        ["org.apache.kafka.connect.data.", "io.debezium."].iter().any(|it| text.contains(it))
+    };
+    if !has_logical_type(text) && !references.values().any(|it| has_logical_type(it)) {
+        return Ok(None);
+    }
+    Ok(Some(Reader::new(text, references, options)?.schema))
+}
+
+/// A record's text for a sink of SQL, which parses it itself. `schema` describes the JSON in it.
+pub(crate) fn as_text(record: &[u8], schema: Option<Schema>) -> Result<SchemaAndValue> {
+    Ok(SchemaAndValue { schema, value: utf8(record)?.into() })
 }
 
 fn find_losses(text: &str, schema: &Schema, losses: &mut ReadLosses) {

@@ -39,10 +39,11 @@ pub(super) struct DequeuedRecord<'a> {
 }
 
 impl Backlog {
-    /// Converts a polled batch into sink records. It stops at the first failure that is not
-    /// tolerated, because the task will fail at that record.
+    /// Converts the records of a polled batch from the index `start` on. It stops at the first
+    /// failure that is not tolerated, because the task will fail at that record.
     pub(super) async fn convert(
         batch: Batch,
+        start: usize,
         decoder: &mut Decoder,
         is_tolerant: bool,
     ) -> Result<Self> {
@@ -52,7 +53,7 @@ impl Backlog {
         let (mut failures, mut choices) = (BTreeMap::new(), BTreeMap::new());
         let mut partition = Partition { topic: "".into(), index: 0 };
 
-        for (origin, consumed) in Vec::from_iter(batch.records()).iter().enumerate() {
+        for (origin, consumed) in Vec::from_iter(batch.records()).iter().enumerate().skip(start) {
             if *partition.topic != *consumed.topic {
                 partition.topic = consumed.topic.into();
             }
@@ -87,7 +88,7 @@ impl Backlog {
             choices,
             failures,
             next_record: 0,
-            next_consumed: 0,
+            next_consumed: start,
         })
     }
 

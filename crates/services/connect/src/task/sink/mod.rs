@@ -4,7 +4,7 @@
 //! | File | Job |
 //! | --- | --- |
 //! | `backlog.rs` | the converted records of a poll that the sink has not accepted yet |
-//! | `put.rs` | one `put` within a time budget, and its partial results |
+//! | `put.rs` | one `put` within a time budget, its partial results, and the offer of raw records |
 //! | `lease.rs` | confirms that the task still has its partitions |
 //! | `progress.rs` | the positions of each partition |
 //! | `tombstones.rs`, `failover.rs` | notice expired tombstones, and a failover of the destination |
@@ -390,11 +390,12 @@ impl Running<'_, '_> {
         self.tombstones.observe_records(&batch);
         self.failover_watch.iter().for_each(FailoverWatch::note_write);
 
-        if !self.progress.identifies(&batch) {
+        let firsts = Vec::from_iter(backlog::first_records(&batch));
+        if firsts.iter().any(|first| self.progress.topic_id(&first.place()).is_none()) {
             self.progress
                 .identify(&batch, &self.consumer.positions().await.map_err(connect_error)?);
         }
-        for first in Vec::from_iter(backlog::first_records(&batch)) {
+        for first in firsts {
             let name = Arc::from(first.topic);
             self.attempt.task.status.note_topic(&name);
             self.topic_watch.note(&name);
@@ -424,9 +425,12 @@ impl Running<'_, '_> {
         }
 
         self.transaction.end_if_caught_up(&self.consumer).await?;
-        self.backlogs.push_back(
-            Backlog::convert(batch, &mut self.decoder, self.attempt.is_tolerant()).await?,
-        );
+        let start = self.put_raw(&batch);
+        if start < batch.len() {
+            let is_tolerant = self.attempt.is_tolerant();
+            let backlog = Backlog::convert(batch, start, &mut self.decoder, is_tolerant).await?;
+            self.backlogs.push_back(backlog);
+        }
         Ok(())
     }
 

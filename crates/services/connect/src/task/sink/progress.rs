@@ -41,11 +41,6 @@ impl Progress {
         Some(self.0.get(partition)?.durable.topic_id).filter(|id| !id.is_zero())
     }
 
-    /// Whether the topic ids of all partitions of the batch are known.
-    pub(super) fn identifies(&self, batch: &Batch) -> bool {
-        first_records(batch).all(|first| self.topic_id(&first.place()).is_some())
-    }
-
     /// Starts tracking the offsets of a polled batch's partitions, taking their topic ids from the
     /// consumer's `positions`. A new partition's first offset becomes committable immediately;
     /// otherwise `auto.offset.reset=latest` would skip the batch after an outage.

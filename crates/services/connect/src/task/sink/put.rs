@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use headwater_client::admin::OffsetSpec;
 use headwater_client::shared::SharedConsumer;
-use headwater_client::{ConsumedRecord, PartitionIndex, TopicPartition};
+use headwater_client::{Batch, ConsumedRecord, PartitionIndex, TopicPartition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::reporter::ReporterRecord;
-use headwater_connector_api::{Durable, Partition, PutContext, PutHost, SinkRecord, async_trait};
+use headwater_connector_api::{
+    Durable, Partition, PutContext, PutHost, RawRecord, SinkRecord, async_trait,
+};
 use headwater_host::platform::RecordLocation;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -95,7 +97,47 @@ async fn end_offset(
     Ok(listed.into_iter().next().expect("one result for one partition").1?.offset)
 }
 
+/// Whether one position of the task covers both records.
+fn is_same_run(left: &ConsumedRecord<'_>, right: &ConsumedRecord<'_>) -> bool {
+    (left.partition, left.leader_epoch(), left.topic)
+        == (right.partition, right.leader_epoch(), right.topic)
+}
+
 impl Running<'_, '_> {
+    /// Lets the sink buffer the first records of a poll without their conversion, and returns their
+    /// number. They must not overtake others, and a `put` must be able to follow them at once.
+    pub(super) fn put_raw(&mut self, batch: &Batch) -> usize {
+        let is_next = self.backlogs.is_empty()
+            && self.discontinued.is_empty()
+            && Instant::now() >= self.throttle.next_put;
+        if !(is_next && self.sink.reads_raw_records() && self.decoder.pipeline.only_converts()) {
+            return 0;
+        }
+
+        let mut consumed = Vec::with_capacity(batch.len());
+        consumed.extend(batch.records());
+        let mut count = 0;
+        for run in consumed.chunk_by(is_same_run) {
+            let records = Vec::from_iter(run.iter().map(|it| RawRecord {
+                offset: it.offset(),
+                timestamp_ms: Some(it.timestamp()).filter(|timestamp| *timestamp >= 0),
+                key: it.key(),
+                value: it.value(),
+            }));
+            let partition = Partition { topic: run[0].topic.into(), index: run[0].partition };
+            let taken = &run[..self.sink.put_raw(&partition, &records)];
+
+            if let Some(last) = taken.last() {
+                self.progress.note_processed(last);
+            }
+            count += taken.len();
+            if taken.len() < run.len() {
+                break;
+            }
+        }
+        count
+    }
+
     /// Passes the first records of the backlog, if any, to the sink's `put`.
     pub(super) async fn put(&mut self) -> Result<()> {
         let Some(mut backlog) = self.backlogs.pop_front() else {
@@ -227,13 +269,7 @@ impl Running<'_, '_> {
 
         self.outputs.flush().await?;
 
-        let is_same_run =
-            |DequeuedRecord { consumed: left, .. }: &DequeuedRecord<'_>,
-             DequeuedRecord { consumed: right, .. }: &DequeuedRecord<'_>| {
-                (left.partition, left.leader_epoch(), left.topic)
-                    == (right.partition, right.leader_epoch(), right.topic)
-            };
-        for run in taken[..settled].chunk_by(is_same_run) {
+        for run in taken[..settled].chunk_by(|a, b| is_same_run(&a.consumed, &b.consumed)) {
             self.progress.note_processed(&run[run.len() - 1].consumed);
         }
         self.note_durable(durable);

@@ -1,11 +1,14 @@
 //! Converts between the columns of SQL and those of Connect's provisioning requests.
 
-use headwater_host::platform::provisioning::{self, ColumnType, Rows, SourceTable, TableName};
+use headwater_host::platform::provisioning::{
+    self, ColumnType, DeclaredRows, Encoding, Layout, Rows, SourceTable, TableName,
+};
 use headwater_sql::ast::{TableMapping, database_name};
 use headwater_sql::limits::MAX_PRECISION;
 use headwater_sql::{
     CapturedColumn, Catalog, Collation, Collection, Column, ColumnDeclaration, ColumnOrder,
-    ColumnRole, DatabaseRules, DeclaredType, Field, Format, PersistentQuery, PostgresType, Type,
+    ColumnRole, DatabaseRules, DeclaredType, Field, Format, FormatSpec, PersistentQuery,
+    PostgresType, Type,
 };
 
 use crate::failure::{Failure, Result};
@@ -175,15 +178,13 @@ pub(super) fn rows(
     };
     if input.window.is_some() {
         return Err(refusal("it has windows"));
-    } else if input.value_format.unwrapped
-        || input.columns.iter().any(|it| !matches!(it.role, ColumnRole::Key | ColumnRole::Value))
-    {
-        return Err(refusal("it has a header column or an unwrapped value"));
     }
 
     let format = |format| match format {
         Format::Avro => Ok(provisioning::Format::Avro),
         Format::Json => Ok(provisioning::Format::Json),
+        Format::JsonSr => Ok(provisioning::Format::JsonSr),
+        Format::Delimited => Ok(provisioning::Format::Delimited),
         Format::Protobuf => Ok(provisioning::Format::Protobuf),
         Format::Kafka if input.is_view => Ok(provisioning::Format::RowId),
         Format::Kafka => Ok(provisioning::Format::Kafka),
@@ -218,10 +219,29 @@ pub(super) fn rows(
     let has_key = columns.iter().any(|column| column.is_key);
     let key_format = format(if has_key { input.key_format.format } else { Format::Kafka })?;
     let value_format = format(input.value_format.format)?;
-    Ok(match input.keeps_rows() {
-        true => Rows::Declared { columns, key_format, value_format },
-        false => Rows::Events { columns, key_format, value_format },
-    })
+    let rows = DeclaredRows { columns, key_format, value_format, layout: layout(input, has_key) };
+    Ok(if input.keeps_rows() { Rows::Declared(rows) } else { Rows::Events(rows) })
+}
+
+fn layout(input: &Collection, has_key: bool) -> Layout {
+    let header = |column: &Column| match &column.role {
+        ColumnRole::Headers => Some((column.name.clone(), None)),
+        ColumnRole::Header(header) => Some((column.name.clone(), Some(header.clone()))),
+        ColumnRole::Key | ColumnRole::Value => None,
+    };
+    let encoding = |spec: &FormatSpec| match spec.format {
+        Format::Delimited => Encoding::Delimited(spec.delimiter),
+        Format::Kafka => Encoding::Kafka,
+        _ if spec.unwrapped => Encoding::Unwrapped,
+        _ => Encoding::Fields,
+    };
+
+    let is_key_delimited = has_key && input.key_format.format == Format::Delimited;
+    Layout {
+        key: if is_key_delimited { encoding(&input.key_format) } else { Encoding::Fields },
+        value: encoding(&input.value_format),
+        headers: input.columns.iter().filter_map(header).collect(),
+    }
 }
 
 pub(super) fn is_iceberg(url: &str) -> bool {

@@ -120,9 +120,11 @@ impl Connector<'_> {
             Address::Like(sink) => (None, Some((sink.connector_name(), sink.token.clone()))),
         };
 
-        // An earlier worker would cut the timestamps to milliseconds.
+        // An earlier worker would cut Protobuf's timestamps to milliseconds, and ignore a layout.
+        let is_new =
+            matches!(&rows, Rows::Declared(it) | Rows::Events(it) if it.lake_feature().is_some());
         let level = self.call.server.context.release().format_level;
-        let need = if rows.has_protobuf() { Need::FormatLevel(level) } else { Need::NoneTooOld };
+        let need = if is_new { Need::FormatLevel(level) } else { Need::NoneTooOld };
         self.require_workers(need).await?;
         self.plan(
             "",

@@ -102,7 +102,8 @@ impl Execution<'_> {
         if sink.token != new_token {
             require_built(state, input)?;
         }
-        if !input.keeps_rows() && input.value_format.format == Format::Avro {
+        let format = &input.value_format;
+        if !input.keeps_rows() && format.format == Format::Avro && !format.unwrapped {
             let paths = self.omitted_fields(input, ranges.iter().any(|it| it.end > 0))?;
             let setting =
                 |it| (omitted_fields::SETTING.to_owned(), serde_json::json!(it).to_string());
