@@ -69,8 +69,12 @@ pub(crate) fn cast_with(
             }
             return fit_number(value, precision, scale);
         }
-        (Value::Timestamp(ms), _, Type::Date) => Value::Date(ms.div_euclid(DAY_MS) as i32),
-        (Value::Timestamp(ms), _, Type::Time) => Value::Time(ms.rem_euclid(DAY_MS) as i32),
+        (Value::Timestamp(ms) | Value::FineTimestamp(ms, _), _, Type::Date) => {
+            Value::Date(ms.div_euclid(DAY_MS) as i32)
+        }
+        (Value::Timestamp(ms) | Value::FineTimestamp(ms, _), _, Type::Time) => {
+            Value::Time(ms.rem_euclid(DAY_MS) as i32).with_micros(value.micros())
+        }
         (Value::Date(days), _, Type::Timestamp) => Value::Timestamp(i64::from(*days) * DAY_MS),
         _ if from == to => value.clone(),
         (Value::Array(items), Type::Array(from), Type::Array(to)) => {
@@ -117,6 +121,12 @@ pub(crate) fn parse(text: &str, to: &Type) -> Outcome {
         _ => None,
     };
     value.ok_or_else(|| invalid(text, to))
+}
+
+/// Like [`parse`], but a time keeps its microseconds.
+pub(crate) fn parse_exactly(text: &str, to: &Type) -> Outcome {
+    let micros = if to.is_temporal() { temporal::micros_of_text(text) } else { 0 };
+    Ok(parse(text, to)?.with_micros(micros))
 }
 
 pub(crate) fn invalid(text: &str, ty: &Type) -> ValueError {

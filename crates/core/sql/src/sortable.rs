@@ -13,6 +13,7 @@ use crate::value::Value;
 const NULL_FIRST: u8 = 0;
 pub(crate) const NOT_NULL: u8 = 1;
 const NULL_LAST: u8 = 2;
+const WITH_MICROSECONDS: u8 = 3;
 
 pub(crate) const DIGEST_BYTES: usize = 16;
 
@@ -47,13 +48,27 @@ pub(crate) fn end_of(prefix: &[u8]) -> Vec<u8> {
     [prefix, &[u8::MAX]].concat()
 }
 
-/// Appends a value. Values of different types have no meaningful order.
+/// Like [`write`], for a sort value that can be a time with microseconds.
+pub(crate) fn write_exactly(value: &Value, direction: Direction, out: &mut Vec<u8>) {
+    let micros = value.micros();
+    if micros == 0 && !matches!(value, Value::Time(_) | Value::Timestamp(_)) {
+        return write(value, direction, out);
+    }
+    write(&value.without_microseconds(), direction, out);
+    out.extend(if direction.descending { !micros } else { micros }.to_be_bytes());
+}
+
+/// Appends a value. Values of different types have no meaningful order. Neither has a time with
+/// microseconds, which is only different from all other values.
 pub(crate) fn write(value: &Value, direction: Direction, out: &mut Vec<u8>) {
     if value.is_null() {
         return out.push(if direction.nulls_first { NULL_FIRST } else { NULL_LAST });
     }
 
-    out.push(NOT_NULL);
+    match value.micros() {
+        0 => out.push(NOT_NULL),
+        micros => out.extend([WITH_MICROSECONDS].into_iter().chain(micros.to_be_bytes())),
+    }
     let start = out.len();
     match value {
         Value::Boolean(value) => out.push((*value).into()),

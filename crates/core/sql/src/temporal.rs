@@ -58,17 +58,44 @@ pub(crate) fn write_time(f: &mut fmt::Formatter<'_>, ms: i32) -> fmt::Result {
     }
 }
 
+/// Formats milliseconds since midnight with all fields and digits.
+pub(crate) fn write_clock(f: &mut fmt::Formatter<'_>, ms: i64) -> fmt::Result {
+    let (hour, minute, second) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
+    write!(f, "{hour:02}:{minute:02}:{second:02}.{:03}", ms % 1_000)
+}
+
 pub(crate) fn write_timestamp(f: &mut fmt::Formatter<'_>, ms: i64) -> fmt::Result {
     write_date(f, ms.div_euclid(DAY_MS))?;
-    let ms = ms.rem_euclid(DAY_MS);
-    write!(
-        f,
-        "T{:02}:{:02}:{:02}.{:03}",
-        ms / 3_600_000,
-        ms / 60_000 % 60,
-        ms / 1_000 % 60,
-        ms % 1_000
-    )
+    f.write_str("T")?;
+    write_clock(f, ms.rem_euclid(DAY_MS))
+}
+
+/// The three digits of a fraction that follow its first `skipped` ones.
+fn thousandths(fraction: &str, skipped: usize) -> u16 {
+    let digits = fraction.bytes().take_while(u8::is_ascii_digit).chain(std::iter::repeat(b'0'));
+    digits.skip(skipped).take(3).fold(0, |number, digit| 10 * number + u16::from(digit - b'0'))
+}
+
+/// The microseconds that follow the milliseconds in the text of a time or a timestamp.
+pub(crate) fn micros_of_text(text: &str) -> u16 {
+    text.rsplit_once('.').map_or(0, |(_, fraction)| thousandths(fraction, 3))
+}
+
+/// Milliseconds and the microseconds after them as one decimal number, such as `1500.025`.
+pub(crate) fn fractional_ms(ms: i64, micros: u16) -> impl fmt::Display {
+    let total = i128::from(ms) * 1_000 + i128::from(micros);
+    let sign = if total < 0 { "-" } else { "" };
+    fmt::from_fn(move |f| write!(f, "{sign}{}.{:03}", total.abs() / 1_000, total.abs() % 1_000))
+}
+
+/// Parses the form of [`fractional_ms`], with any number of places.
+pub(crate) fn parse_fractional_ms(text: &str) -> Option<(i64, u16)> {
+    let (whole, fraction) = text.split_once('.')?;
+    let ms: i64 = whole.parse().ok().filter(|_| fraction.bytes().all(|it| it.is_ascii_digit()))?;
+    match thousandths(fraction, 0) {
+        micros @ 1.. if whole.starts_with('-') => Some((ms.checked_sub(1)?, 1_000 - micros)),
+        micros => Some((ms, micros)),
+    }
 }
 
 fn number(text: &str, digits: usize) -> Option<i64> {
@@ -139,6 +166,22 @@ mod tests {
             (civil(0), civil(19_782), days(1900, 2, 29)),
             ((1970, 1, 1), (2024, 2, 29), None)
         );
+    }
+
+    #[test]
+    fn fractional_milliseconds_round_trip() {
+        assert_eq!(fractional_ms(-1, 975).to_string(), "-0.025");
+        assert_eq!(["1.5", "1.5e3", "1"].map(parse_fractional_ms), [Some((1, 500)), None, None]);
+        for seed in headwater_testkit::seeds(500) {
+            let mut random = headwater_testkit::Random::new(seed);
+            let size = 1_usize << random.below(62);
+            let ms = random.below(2 * size) as i64 - size as i64;
+            let micros = random.below(1_000) as u16;
+            assert_eq!(
+                parse_fractional_ms(&fractional_ms(ms, micros).to_string()),
+                Some((ms, micros))
+            );
+        }
     }
 
     #[test]

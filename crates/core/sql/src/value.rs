@@ -40,6 +40,10 @@ pub enum Value {
     Time(i32),
     /// Milliseconds since 1970, or microseconds inside a materialized view.
     Timestamp(i64),
+    /// A TIME outside a view, and the 1 to 999 microseconds that follow it. ksqlDB's dialect has none.
+    FineTime(i32, u16),
+    /// The same for a TIMESTAMP.
+    FineTimestamp(i64, u16),
     Array(Arc<Vec<Value>>),
     Map(Arc<BTreeMap<Value, Value>>),
     /// A struct's values, in the order of its type's fields.
@@ -80,14 +84,49 @@ impl Value {
     }
 
     /// Returns an INTEGER or BIGINT value as an `i64`. For a DATE, TIME or TIMESTAMP, returns its
-    /// underlying number.
+    /// underlying number, without its [`micros`](Self::micros).
     pub fn as_i64(&self) -> Option<i64> {
         match *self {
-            Value::Integer(number) | Value::Date(number) | Value::Time(number) => {
-                Some(number.into())
-            }
+            Value::Integer(number) | Value::Date(number) => Some(number.into()),
+            Value::Time(ms) | Value::FineTime(ms, _) => Some(ms.into()),
             Value::BigInt(number) | Value::Timestamp(number) => Some(number),
+            Value::FineTimestamp(ms, _) => Some(ms),
             _ => None,
+        }
+    }
+
+    /// The microseconds that follow the milliseconds of a TIME or a TIMESTAMP; otherwise 0.
+    #[inline]
+    pub fn micros(&self) -> u16 {
+        match *self {
+            Value::FineTime(_, micros) | Value::FineTimestamp(_, micros) => micros,
+            _ => 0,
+        }
+    }
+
+    /// Replaces the [`micros`](Self::micros) of a TIME or a TIMESTAMP. Other values stay as they are.
+    pub(crate) fn with_micros(self, micros: u16) -> Value {
+        match (self, micros) {
+            (Value::FineTime(ms, _), 0) => Value::Time(ms),
+            (Value::FineTimestamp(ms, _), 0) => Value::Timestamp(ms),
+            (Value::Time(ms) | Value::FineTime(ms, _), 1..) => Value::FineTime(ms, micros),
+            (Value::Timestamp(ms) | Value::FineTimestamp(ms, _), 1..) => {
+                Value::FineTimestamp(ms, micros)
+            }
+            (other, _) => other,
+        }
+    }
+
+    /// The value as ksqlDB's dialect has it, in which times at any depth have only milliseconds.
+    #[must_use]
+    pub fn without_microseconds(&self) -> Value {
+        match self {
+            Value::Array(items) => Value::array(items.iter().map(Value::without_microseconds)),
+            Value::Struct(items) => Value::structure(items.iter().map(Value::without_microseconds)),
+            Value::Map(entries) => {
+                Value::map(entries.iter().map(|(key, it)| (key.clone(), it.without_microseconds())))
+            }
+            _ => self.clone().with_micros(0),
         }
     }
 
@@ -157,6 +196,12 @@ impl Value {
             (Value::Date(days), _) => temporal::write_date(f, i64::from(*days)),
             (Value::Time(ms), _) => temporal::write_time(f, *ms),
             (Value::Timestamp(ms), _) => temporal::write_timestamp(f, *ms),
+            (Value::FineTime(ms, micros), _) => {
+                temporal::write_clock(f, (*ms).into()).and_then(|()| write!(f, "{micros:03}"))
+            }
+            (Value::FineTimestamp(ms, micros), _) => {
+                temporal::write_timestamp(f, *ms).and_then(|()| write!(f, "{micros:03}"))
+            }
             (Value::Array(items), Type::Array(item)) => {
                 f.write_char('[')?;
                 for (index, value) in items.iter().enumerate() {
@@ -243,6 +288,11 @@ impl Ord for Value {
             (Value::Bytes(a), Value::Bytes(b)) => a.cmp(b),
             (Value::Array(a), Value::Array(b)) | (Value::Struct(a), Value::Struct(b)) => a.cmp(b),
             (Value::Map(a), Value::Map(b)) => a.cmp(b),
+            (Value::Time(_) | Value::FineTime(..), Value::Time(_) | Value::FineTime(..))
+            | (
+                Value::Timestamp(_) | Value::FineTimestamp(..),
+                Value::Timestamp(_) | Value::FineTimestamp(..),
+            ) => (self.as_i64(), self.micros()).cmp(&(other.as_i64(), other.micros())),
             // Order BIGINT after other types, because the set of COUNT_DISTINCT mixes BIGINT hashes
             // with values of another type.
             (Value::BigInt(_), _) => Ordering::Greater,
@@ -281,6 +331,8 @@ impl Hash for Value {
                 number.hash(state)
             }
             Value::BigInt(number) | Value::Timestamp(number) => number.hash(state),
+            Value::FineTime(ms, micros) => (ms, micros).hash(state),
+            Value::FineTimestamp(ms, micros) => (ms, micros).hash(state),
             // Do not hash the bits of NaN or zero: all NaNs compare equal, as do 0.0 and -0.0, so
             // their hashes must match.
             Value::Double(number) if number.is_nan() || *number == 0.0 => {}

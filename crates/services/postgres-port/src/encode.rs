@@ -1,6 +1,7 @@
 //! Writes values in PostgreSQL's text and binary formats.
 
 use std::borrow::Cow;
+use std::io::Write as _;
 
 use headwater_sql::postgres::{from_text, instant_to_text, iso_interval_text, to_text};
 use headwater_sql::{JsonStyle, Type as SqlType, Value, write_json};
@@ -123,13 +124,17 @@ fn sql_type(ty: Type) -> Result<SqlType> {
 }
 
 /// A date, time or interval as the engine computes with it. A result has timestamps in
-/// milliseconds, and whatever does not fit those as text.
+/// milliseconds, or as text.
 fn temporal(value: &Value, ty: Type) -> Result<Value> {
     let overflow = || Error::new(state::DATETIME_FIELD_OVERFLOW, "A timestamp is out of range.");
+    let micros = |ms: i64| {
+        let micros = ms.checked_mul(1_000).and_then(|it| it.checked_add(value.micros().into()));
+        micros.ok_or_else(overflow)
+    };
     Ok(match value {
         Value::String(text) => from_text(text, &sql_type(ty)?)?,
-        Value::Timestamp(ms) => Value::Timestamp(ms.checked_mul(1_000).ok_or_else(overflow)?),
-        Value::Time(ms) => Value::BigInt(i64::from(*ms) * 1_000),
+        Value::Timestamp(ms) | Value::FineTimestamp(ms, _) => Value::Timestamp(micros(*ms)?),
+        Value::Time(ms) | Value::FineTime(ms, _) => Value::BigInt(micros((*ms).into())?),
         other => other.clone(),
     })
 }
@@ -150,8 +155,10 @@ pub(crate) fn write_text(value: &Value, ty: Type, zone: &str, out: &mut Vec<u8>)
         }
         (Value::String(text), _) => (&**text).into(),
         (Value::Boolean(value), _) => if *value { "t" } else { "f" }.into(),
-        (Value::Integer(number), _) => number.to_string().into(),
-        (Value::BigInt(number), _) => number.to_string().into(),
+        (Value::Integer(_) | Value::BigInt(_), _) => {
+            write!(out, "{}", value.as_i64().unwrap_or(0)).expect("a vector takes all bytes");
+            return Ok(());
+        }
         (Value::Double(_), _) => to_text(value, &sql_type(ty)?)?.into(),
         (Value::Decimal(number), _) => number.to_plain_string().into(),
         (Value::Bytes(bytes), _) => {

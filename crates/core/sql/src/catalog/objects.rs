@@ -21,6 +21,9 @@ pub struct PlainView {
     pub inputs: BTreeSet<String>,
     /// The functions of the catalog that it calls.
     pub calls: BTreeSet<String>,
+    /// The zone in which its constant times without an offset are read, if it has any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

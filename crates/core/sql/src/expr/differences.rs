@@ -1,13 +1,17 @@
 //! The differences of dates and of timestamps. There is no type for intervals, so two dates differ
 //! by a number of days, and two timestamps by a number of milliseconds.
 
+use super::standard::with_places;
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Literal};
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::temporal::DAY_MS;
 use crate::types::Type;
 
 pub(crate) const DIFFERENCE: &str = "TIMESTAMP_DIFFERENCE";
+/// The type of a difference of timestamps that keeps its microseconds.
+pub(crate) const EXACT_DIFFERENCE: Type = Type::Decimal { precision: 22, scale: 3 };
 
 fn call(name: &str, ty: Type, args: Vec<Expr>) -> Expr {
     Expr::new(Op::Call(name.to_owned()), ty, args)
@@ -56,13 +60,18 @@ pub(crate) fn interval(months: i64, milliseconds: i64) -> Result<Expr> {
 }
 
 /// EXTRACT from a difference, with the results that PostgreSQL gives for an interval.
-pub(crate) fn extract(field: &Expr, difference: Expr) -> Result<Expr> {
+pub(crate) fn extract(field: &Expr, difference: Expr, dialect: Dialect) -> Result<Expr> {
+    let is_exact = dialect == Dialect::Postgres && matches!(difference.ty, Type::Decimal { .. });
     let field = if let Op::Literal(literal) = &field.op { literal.text() } else { String::new() };
     let seconds = |ms: Expr| {
         let thousand = Expr::literal(Literal::Double(1_000.0), Type::Double);
         apply(Arithmetic::Divide, ms.cast(&Type::Double), thousand)
     };
-    let ms = || difference.clone().cast(&Type::BigInt);
+    let ms = || {
+        let args = [difference.clone(), Expr::literal(Literal::Integer(0), Type::Integer)];
+        let whole = if is_exact { with_places("TRUNC", &args) } else { difference.clone() };
+        whole.cast(&Type::BigInt)
+    };
     let below = |unit_ms| apply(Arithmetic::Remainder, ms(), bigint(unit_ms));
 
     Ok(match field.to_uppercase().as_str() {
@@ -70,6 +79,10 @@ pub(crate) fn extract(field: &Expr, difference: Expr) -> Result<Expr> {
         "DAY" => apply(Arithmetic::Divide, ms(), bigint(DAY_MS)),
         "HOUR" => apply(Arithmetic::Divide, below(DAY_MS), bigint(3_600_000)),
         "MINUTE" => apply(Arithmetic::Divide, below(3_600_000), bigint(60_000)),
+        "SECOND" if is_exact => {
+            let minute = bigint(60_000).cast(&Type::decimal(5, 0));
+            seconds(apply(Arithmetic::Remainder, difference.clone(), minute))
+        }
         "SECOND" => seconds(below(60_000)),
         _ => {
             return Err(Error::new(

@@ -28,6 +28,8 @@ pub(crate) enum Meaning {
     ExplicitText(Collation),
     /// A text that only a view can order, and what it is.
     Unordered(&'static str),
+    /// A column of an enum with these labels. What is computed from it is only `Unordered`.
+    Labels(Vec<String>),
     /// A text that only a view can compare at all, and what it is.
     Incomparable(&'static str),
 }
@@ -36,6 +38,8 @@ pub(crate) enum Meaning {
 pub(crate) type Meanings = BTreeMap<usize, Meaning>;
 
 impl Meaning {
+    pub const ENUM: Meaning = Meaning::Unordered("the type of an enum");
+
     pub fn collation(&self) -> Option<&Collation> {
         match self {
             Meaning::Text(collation) | Meaning::ExplicitText(collation) => Some(collation),
@@ -63,6 +67,7 @@ impl Meaning {
 /// The meaning that the texts among some operands have together.
 pub(crate) fn of_texts(operands: &[Expr], columns: &Meanings) -> Option<Meaning> {
     let texts = operands.iter().filter_map(|it| of(it, columns));
+    let texts = texts.map(|it| if let Meaning::Labels(_) = it { Meaning::ENUM } else { it });
     texts.filter(|it| it.strength().is_some()).reduce(|first, second| {
         match first.collation().zip(second.collation()) {
             _ if first.strength() < second.strength() => second,
@@ -149,9 +154,10 @@ pub(crate) fn of(expr: &Expr, columns: &Meanings) -> Option<Meaning> {
         (Op::Postgres(Function::InMilliseconds), [time]) => {
             Some(if time.ty == TIMESTAMPTZ { Meaning::Instant } else { Meaning::LocalTime })
         }
-        (Op::Cast, [Expr { ty: Type::Date | Type::String, .. }]) if expr.ty == Type::Timestamp => {
-            Some(Meaning::LocalTime)
-        }
+        (
+            Op::Cast | Op::Postgres(Function::CastOfParts),
+            [Expr { ty: Type::Date | Type::String, .. }],
+        ) if expr.ty == Type::Timestamp => Some(Meaning::LocalTime),
         _ if expr.is_call_of(&["NOW"]) => Some(Meaning::Instant),
         _ if expr.is_call_of(&["CONVERT_TZ"]) => None,
         _ if has_timestamp(&expr.ty) => of_timestamp(operands, columns),

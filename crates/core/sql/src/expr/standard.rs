@@ -4,11 +4,14 @@
 //! cast and function whose result differs by the one that views call, so that a value does not
 //! depend on the kind of statement. With ksqlDB's dialect, the analyzer skips this module.
 
-use super::postgres::{Function, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, QUOTIENT_PLACES};
+use super::postgres::{
+    Function, LOCAL_TIMESTAMP, MIN_PADDED_PLACES, QUOTIENT_PLACES, constant_text,
+};
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::error::{Condition, Error, Result};
 use crate::limits::MAX_PRECISION;
+use crate::temporal::micros_of_text;
 use crate::types::Type;
 
 pub(crate) const COMPARISONS: [(Comparison, Function); 6] = [
@@ -97,6 +100,18 @@ fn element(expr: Expr) -> Result<Expr> {
 pub(crate) fn in_microseconds(time: Expr) -> Expr {
     let ty = if time.ty == Type::Time { Type::Time } else { LOCAL_TIMESTAMP };
     call(Function::InMicroseconds, ty, vec![time])
+}
+
+/// Replaces the conversions from texts to times, at any depth, by those that keep microseconds.
+pub(crate) fn keep_microseconds(expr: &mut Expr) {
+    expr.args.iter_mut().for_each(keep_microseconds);
+    if let (Op::Cast, [from]) = (&expr.op, &expr.args[..])
+        && expr.ty.has_time()
+        && from.ty.contains(&|it| *it == Type::String)
+        && constant_text(from).is_none_or(|text| micros_of_text(text) > 0)
+    {
+        expr.op = Op::Postgres(Function::CastOfParts);
+    }
 }
 
 pub(crate) fn varying_scale() -> Error {

@@ -11,9 +11,10 @@ use base64::engine::general_purpose::STANDARD;
 use headwater_csv::{CellParts, Dialect, split_row};
 
 use super::narrowing::Loss;
-use super::{from_number, in_field};
+use super::{from_fractional_ms, from_number, in_field};
 use crate::cast;
 use crate::error::ValueError;
+use crate::temporal::fractional_ms;
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
 
@@ -63,7 +64,7 @@ fn parse(text: &str, ty: &Type) -> Outcome {
             STANDARD.decode(text).map(Value::from).map_err(|_| cast::invalid(text, ty))
         }
         (_, Some(number)) => from_number(number, ty),
-        _ => cast::parse(text, ty),
+        _ => from_fractional_ms(text, ty).unwrap_or_else(|| cast::parse_exactly(text, ty)),
     }
 }
 
@@ -75,6 +76,9 @@ pub(crate) fn write(row: &[Value], delimiter: char, out: &mut Vec<u8>) {
         let text: Cow<'_, str> = match (value, value.as_i64()) {
             (Value::Null, _) => continue,
             (Value::String(text), _) => (**text).into(),
+            (_, Some(ms)) if value.micros() > 0 => {
+                fractional_ms(ms, value.micros()).to_string().into()
+            }
             (_, Some(number)) => number.to_string().into(),
             _ => value.display(&Type::Null).to_string().into(),
         };

@@ -49,6 +49,7 @@ pub(crate) fn max_size(values: &[Value]) -> usize {
                     .map(max_size)
                     .sum::<usize>()
         }
+        Value::FineTimestamp(..) => 13,
         _ => 11,
     };
     values.iter().map(size).sum()
@@ -75,6 +76,8 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
         Value::Array(_) => 12,
         Value::Map(_) => 13,
         Value::Struct(_) => 14,
+        Value::FineTime(..) => 15,
+        Value::FineTimestamp(..) => 16,
     });
 
     match value {
@@ -94,6 +97,9 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
                 .for_each(|part| write_value(part, out));
         }
         _ => value.as_i64().into_iter().for_each(|number| write_long(out, number)),
+    }
+    if value.micros() > 0 {
+        out.extend(value.micros().to_be_bytes());
     }
 }
 
@@ -171,6 +177,8 @@ impl<'a> Input<'a> {
                 Value::map(std::iter::from_fn(|| parts.next().zip(parts.next())))
             }
             14 => Value::Struct(self.list(depth)?.into()),
+            15 => Value::FineTime(self.long()? as i32, u16::from_be_bytes(self.array()?)),
+            16 => Value::FineTimestamp(self.long()?, u16::from_be_bytes(self.array()?)),
             tag => return Err(ValueError::malformed(format!("{tag} is not the tag of a value."))),
         })
     }

@@ -19,16 +19,18 @@ use serde_json::value::RawValue;
 
 use super::logical::{self, VARIABLE_DECIMAL};
 use super::narrowing::{Loss, variable_decimal_type};
-use super::{find_field, from_number, in_field, mismatch};
+use super::{find_field, from_fractional_ms, from_number, in_field, mismatch};
 use crate::cast;
 use crate::error::ValueError;
+use crate::temporal::fractional_ms;
 use crate::types::{Field, Type};
 use crate::value::{JavaDouble, Outcome, Row, Value};
 
 /// How dates and times are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JsonStyle {
-    /// The JSON style of Kafka records, in which dates and times are written as numbers.
+    /// The JSON style of Kafka records, in which dates and times are written as numbers. Those
+    /// of times count milliseconds, and have a fraction if there are microseconds.
     Record,
     /// Dates and times are written as JSON strings, as in query results.
     Result,
@@ -275,6 +277,7 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         (b'{', _) => Err(mismatch("an object", ty)),
         (_, Type::Boolean | Type::Bytes) => Err(mismatch("a number", ty)),
         (_, Type::Double | Type::Decimal { .. }) => cast::parse(raw, ty),
+        _ if let Some(time) = from_fractional_ms(raw, ty) => time,
         _ => {
             let whole = || {
                 raw.parse()
@@ -547,6 +550,9 @@ fn write_text(text: fmt::Arguments<'_>, out: &mut Vec<u8>) {
 pub fn write_json(value: &Value, ty: &Type, style: JsonStyle, out: &mut Vec<u8>) {
     match (value, ty, value.as_i64()) {
         (Value::String(text), ..) => write_serde(&**text, out),
+        (_, _, Some(ms)) if style == JsonStyle::Record && value.micros() > 0 => {
+            write_text(format_args!("{}", fractional_ms(ms, value.micros())), out)
+        }
         (_, _, Some(number)) if style == JsonStyle::Record || !ty.is_temporal() => {
             write_serde(&number, out)
         }

@@ -38,6 +38,7 @@ pub(crate) fn write(value: &Value, out: &mut Vec<u8>) {
         Value::Integer(number) | Value::Date(number) | Value::Time(number) => {
             out.extend(number.to_be_bytes())
         }
+        Value::FineTime(..) | Value::FineTimestamp(..) => write(&value.without_microseconds(), out),
         _ => {}
     }
 }

@@ -80,17 +80,10 @@ impl Logical {
             (Logical::Time { units_per_ms }, Some(units), _) => {
                 // PostgreSQL allows the time 24:00, which is midnight here, as it is in a text.
                 let ms = units.div_euclid(units_per_ms);
-                from_number(if ms == DAY_MS { 0 } else { ms }, &Type::Time)?
+                from_units(if ms == DAY_MS { 0 } else { units }, units_per_ms, &Type::Time)?
             }
             (Logical::Timestamp { units_per_ms }, Some(units), _) => {
-                return timestamp_as(
-                    match units {
-                        i64::MAX => INFINITY_MS,
-                        i64::MIN => MINUS_INFINITY_MS,
-                        _ => units.div_euclid(units_per_ms),
-                    },
-                    ty,
-                );
+                return timestamp_as(from_units(units, units_per_ms, &Type::Timestamp)?, ty);
             }
             _ => return Ok(Value::Null),
         };
@@ -98,18 +91,44 @@ impl Logical {
     }
 }
 
-fn timestamp_as(ms: i64, ty: &Type) -> Outcome {
-    if *ty == Type::Date {
-        // An infinite timestamp is beyond the range of dates.
-        let days = ms.div_euclid(DAY_MS).clamp(i32::MIN.into(), i32::MAX.into());
-        return from_number(days, ty);
+/// Converts a stored number of time units. The highest and the lowest timestamp are infinite.
+pub(super) fn from_units(units: i64, units_per_ms: i64, ty: &Type) -> Outcome {
+    Ok(match (units, ty) {
+        (i64::MAX, Type::Timestamp) => Value::Timestamp(INFINITY_MS),
+        (i64::MIN, Type::Timestamp) => Value::Timestamp(MINUS_INFINITY_MS),
+        _ => {
+            let micros = units.rem_euclid(units_per_ms) * 1_000 / units_per_ms;
+            from_number(units.div_euclid(units_per_ms), ty)?.with_micros(micros as u16)
+        }
+    })
+}
+
+/// The inverse of [`from_units`], for a unit of at most a microsecond. `None` if there is no such
+/// number.
+pub(super) fn to_units(time: &Value, units_per_ms: i64) -> Option<i64> {
+    match time {
+        Value::Timestamp(INFINITY_MS) => Some(i64::MAX),
+        Value::Timestamp(MINUS_INFINITY_MS) => Some(i64::MIN),
+        _ => {
+            let rest = i64::from(time.micros()) * units_per_ms / 1_000;
+            time.as_i64()?.checked_mul(units_per_ms)?.checked_add(rest)
+        }
     }
-    adapt(Value::Timestamp(ms), ty)
+}
+
+fn timestamp_as(timestamp: Value, ty: &Type) -> Outcome {
+    match timestamp.as_i64() {
+        // An infinite timestamp is beyond the range of dates.
+        Some(ms) if *ty == Type::Date => {
+            from_number(ms.div_euclid(DAY_MS).clamp(i32::MIN.into(), i32::MAX.into()), ty)
+        }
+        _ => adapt(timestamp, ty),
+    }
 }
 
 /// Whether a timestamp is so late that its number was probably in a finer unit than milliseconds.
 pub(crate) fn is_implausible(value: &Value) -> bool {
-    matches!(value, Value::Timestamp(YEAR_10000_MS..INFINITY_MS))
+    matches!(value, Value::Timestamp(ms) | Value::FineTimestamp(ms, _) if (YEAR_10000_MS..INFINITY_MS).contains(ms))
 }
 
 /// What a change event has by default in place of a large value that its update did not change.
@@ -125,16 +144,21 @@ pub(crate) fn is_unavailable(value: &Value) -> bool {
 /// Parses the text of a record's field as a number, date or time. Besides what CAST accepts, these
 /// are Debezium's spellings: `Z` after a date or time, years with a sign, and infinities.
 pub(super) fn parse_text(text: &str, ty: &Type) -> Outcome {
-    cast::parse(text, ty).or_else(|error| match (text, ty) {
-        ("infinity", Type::Date | Type::Timestamp) => timestamp_as(INFINITY_MS, ty),
-        ("-infinity", Type::Date | Type::Timestamp) => timestamp_as(MINUS_INFINITY_MS, ty),
+    let exact = |time: Value| time.with_micros(temporal::micros_of_text(text));
+    cast::parse_exactly(text, ty).or_else(|error| match (text, ty) {
+        ("infinity", Type::Date | Type::Timestamp) => {
+            timestamp_as(Value::Timestamp(INFINITY_MS), ty)
+        }
+        ("-infinity", Type::Date | Type::Timestamp) => {
+            timestamp_as(Value::Timestamp(MINUS_INFINITY_MS), ty)
+        }
         ("POSITIVE_INFINITY", Type::Double) => Ok(f64::INFINITY.into()),
         ("NEGATIVE_INFINITY", Type::Double) => Ok(f64::NEG_INFINITY.into()),
         (_, Type::Time) if let Some(ms) = text.strip_suffix('Z').and_then(temporal::parse_time) => {
-            Ok(Value::Time(ms))
+            Ok(exact(Value::Time(ms)))
         }
         _ if ty.is_temporal() && text.contains('-') => {
-            timestamp_as(parse_instant(text).ok_or(error)?, ty)
+            timestamp_as(exact(Value::Timestamp(parse_instant(text).ok_or(error)?)), ty)
         }
         _ => Err(error),
     })

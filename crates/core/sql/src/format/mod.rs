@@ -21,7 +21,6 @@ pub(crate) mod logical;
 pub(crate) mod microseconds;
 mod narrowing;
 pub(crate) mod path;
-pub(crate) mod precision;
 pub(crate) mod protobuf;
 pub(crate) mod registry;
 pub(crate) mod resolution;
@@ -34,13 +33,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::cast::{cast, fit_number, parse};
 use crate::error::{Error, Result, ValueError};
-use crate::temporal::DAY_MS;
+use crate::temporal::{self, DAY_MS};
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Value};
 
 pub use json::{JsonStyle, read_json, write_json};
 pub use registry::WriterSchema;
-pub(crate) use registry::{derive_schema, subject};
+pub(crate) use registry::{derive_schema, derive_schema_with, subject};
 pub use survey::TypeSurvey;
 
 /// The format of a key or value.
@@ -197,7 +196,7 @@ pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<us
 fn adapt(value: Value, ty: &Type) -> Outcome {
     match (&value, ty, value.as_i64()) {
         (Value::Null, ..)
-        | (_, &precision::AS_STORED, _)
+        | (_, &microseconds::AS_STORED, _)
         | (Value::Boolean(_), Type::Boolean, _)
         | (Value::Double(_), Type::Double, _)
         | (Value::String(_), Type::String, _)
@@ -212,18 +211,20 @@ fn adapt(value: Value, ty: &Type) -> Outcome {
             logical::parse_text(text, ty)
         }
         (Value::Date(_), Type::Timestamp, _)
-        | (Value::Timestamp(_), Type::Date | Type::Time, _) => cast(&value, &Type::Null, ty),
+        | (Value::Timestamp(_) | Value::FineTimestamp(..), Type::Date | Type::Time, _) => {
+            cast(&value, &Type::Null, ty)
+        }
         (
             _,
             Type::Integer | Type::BigInt | Type::Date | Type::Time | Type::Timestamp,
             Some(number),
-        ) => from_number(number, ty),
+        ) => Ok(from_number(number, ty)?.with_micros(value.micros())),
         (
             Value::Integer(_) | Value::BigInt(_) | Value::Double(_) | Value::Decimal(_),
             Type::Double | Type::Decimal { .. },
             _,
         )
-        | (_, Type::String, _) => cast(&value, &Type::Null, ty),
+        | (_, Type::String, _) => cast(&value.with_micros(0), &Type::Null, ty),
         _ => Err(mismatch("a value of another type", ty)),
     }
 }
@@ -239,6 +240,20 @@ fn from_number(number: i64, ty: &Type) -> Outcome {
         _ => Some(Value::BigInt(number)),
     };
     value.ok_or_else(|| ValueError::out_of_range(format!("{number} is outside the range of {ty}.")))
+}
+
+/// Reads a TIME or a TIMESTAMP from milliseconds that have a fraction; `None` for any other text.
+fn from_fractional_ms(text: &str, ty: &Type) -> Option<Outcome> {
+    let (ms, micros) = ty.has_time().then(|| temporal::parse_fractional_ms(text))??;
+    Some(from_number(ms, ty).map(|time| time.with_micros(micros)))
+}
+
+/// The error of a writer. `holder` is its format or its schema.
+pub(crate) fn lost_microseconds(holder: &str) -> ValueError {
+    ValueError::mismatch(format!(
+        "It has microseconds, which {holder} cannot hold. The formats JSON and PROTOBUF can. To \
+         cut them from a timestamp t, write DATE_TRUNC('milliseconds', t)."
+    ))
 }
 
 fn mismatch(found: &str, ty: &Type) -> ValueError {

@@ -47,6 +47,24 @@ impl ColumnPath {
         found
     }
 
+    /// The paths of the TIME and TIMESTAMP columns and fields.
+    pub fn of_times(columns: &[Field]) -> Vec<ColumnPath> {
+        let of_type = |ty| ColumnPath::default().descendants_of_type(columns, &ty);
+        [of_type(Type::Time), of_type(Type::Timestamp)].concat()
+    }
+
+    pub fn has_microseconds(&self, row: &[Value]) -> bool {
+        self.any(row, &|value| any_element(value, &|time| time.micros() > 0))
+    }
+
+    pub fn cut_microseconds(&self, row: &mut [Value]) {
+        let cut = |value: &mut Value| {
+            *value = value.without_microseconds();
+            Ok(())
+        };
+        self.update(row, &cut).expect("cutting does not fail");
+    }
+
     pub fn positions(&self) -> &[usize] {
         &self.positions
     }

@@ -166,11 +166,23 @@ pub(super) fn check_field_name(name: &str, language: &str) -> Result<()> {
 
 /// Derives a schema from columns, for a format that uses schemas.
 pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<Schema>> {
+    derive_schema_with(spec, columns, false)
+}
+
+/// Like [`derive_schema`]. `has_microseconds` chooses that unit for the times of Avro.
+pub(crate) fn derive_schema_with(
+    spec: &FormatSpec,
+    columns: &[Field],
+    has_microseconds: bool,
+) -> Result<Option<Schema>> {
     let ty = spec.record_type(columns);
     let name = spec.schema_name.as_deref();
     let (kind, text) = match spec.format {
         _ if columns.is_empty() => return Ok(None),
-        Format::Avro => (SchemaType::Avro, avro::derive(&ty, name.unwrap_or(avro::DEFAULT_NAME))?),
+        Format::Avro => {
+            let name = name.unwrap_or(avro::DEFAULT_NAME);
+            (SchemaType::Avro, avro::derive(&ty, name, has_microseconds)?)
+        }
         Format::JsonSr => (SchemaType::Json, json_schema::derive(&ty)),
         Format::Protobuf | Format::ProtobufNoSr => {
             (SchemaType::Protobuf, protobuf::derive(columns, name, spec.protobuf_nulls)?)

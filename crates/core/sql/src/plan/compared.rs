@@ -1,13 +1,11 @@
-//! Finds the times by which a query identifies, groups, joins or sorts rows. Cutting those to
-//! milliseconds changes more than their own digits. A history query must not cut any time that its
-//! result depends on.
+//! Finds the times on which a query depends. If ksqlDB's dialect cuts those by which it identifies,
+//! groups, joins or sorts rows to milliseconds, that changes more than their own digits.
 
 use headwater_topology::Part;
 
 use super::{Pipeline, Step};
 use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
-use crate::expr::differences::DIFFERENCE;
-use crate::expr::postgres::{Function, constant_text};
+use crate::dialect::Dialect;
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 
@@ -18,21 +16,13 @@ type Path = Vec<usize>;
 #[derive(Default)]
 pub(crate) struct ComparedColumns {
     paths: Vec<(String, Path)>,
-    /// Whether a query fails at a value that it would cut, instead of counting that.
-    pub is_strict: bool,
-    /// The times at whose microseconds a continuous query fails, because it computes with them.
-    decisive: Vec<(String, Path)>,
-    /// The columns that a history query only returns, each with its topic.
-    returned: Vec<(String, usize)>,
 }
 
 /// The functions whose result does not depend on the microseconds of their arguments. Those of ksqlDB
 /// take milliseconds by definition.
 #[rustfmt::skip]
-const COARSE: &[&str] = &[
-    "CONVERT_TZ", "COUNT", "DATE_TRUNC", "FORMAT_TIME", "FORMAT_TIMESTAMP", "TIMEADD",
-    "TIMESTAMPADD", "TIMESTAMPSUB", "TIMESTAMP_DIFFERENCE", "TIMESUB", "UNIX_TIMESTAMP",
-];
+const COARSE: &[&str] =
+    &["COUNT", "DATE_TRUNC", "FORMAT_TIME", "FORMAT_TIMESTAMP", "TIMESTAMP_DIFFERENCE", "UNIX_TIMESTAMP"];
 
 fn path_of(expr: &Expr) -> Option<Path> {
     match expr.op {
@@ -82,29 +72,6 @@ fn find_exact_times(expr: &Expr, found: &mut Vec<Path>) {
     args.for_each(|arg| find_exact_times(arg, found));
 }
 
-/// Collects the times that an expression with PostgreSQL's values compares with each other,
-/// subtracts, or turns into seconds or text.
-fn find_decisive_times(expr: &Expr, found: &mut Vec<Path>) {
-    let times = expr.args.iter().filter(|arg| arg.ty.has_time() && !arg.columns().is_empty());
-    let has_fraction = |field: &str| field == "epoch" || field.ends_with("second");
-    let is_decisive = match expr.op {
-        Op::Postgres(Function::Extract) => constant_text(&expr.args[0]).is_some_and(has_fraction),
-        Op::Postgres(Function::Cast | Function::TextInZone) => expr.ty == Type::String,
-        Op::Postgres(_) => expr.as_test().is_some() && times.count() > 1,
-        _ => {
-            expr.is_call_of(&[DIFFERENCE])
-                && expr
-                    .args
-                    .iter()
-                    .any(|arg| arg.op == Op::Cast && arg.args[0].ty == Type::Timestamp)
-        }
-    };
-    match is_decisive {
-        true => find_exact_times(expr, found),
-        false => expr.args.iter().for_each(|arg| find_decisive_times(arg, found)),
-    }
-}
-
 fn includes(paths: &[(String, Path)], source: &Collection, part: Part, path: &[usize]) -> bool {
     let mut in_row = path.to_vec();
     if part == Part::Key {
@@ -114,37 +81,7 @@ fn includes(paths: &[(String, Path)], source: &Collection, part: Part, path: &[u
 }
 
 impl ComparedColumns {
-    /// Follows the times with which the steps compute back to their sources. `paths` has those that
-    /// later steps take from the result.
-    fn trace_decisive(&mut self, pipeline: &Pipeline, mut paths: Vec<Path>) {
-        for step in pipeline.steps.iter().rev() {
-            let values = step.values();
-            match step {
-                Step::Project(_) | Step::Aggregate(_) => {
-                    for path in std::mem::take(&mut paths) {
-                        match values.get(path[0]).map(|value| (value, path_of(value))) {
-                            Some((_, Some(own))) => paths.push([&own, &path[1..]].concat()),
-                            Some((value, None)) => find_exact_times(value, &mut paths),
-                            None => {}
-                        }
-                    }
-                }
-                Step::Join(join) => {
-                    let mut right: Vec<_> =
-                        paths.extract_if(.., |path| path[0] >= join.left_width).collect();
-                    right.iter_mut().for_each(|path| path[0] -= join.left_width);
-                    self.trace_decisive(&join.right, right);
-                    continue;
-                }
-                _ => {}
-            }
-            let exprs = values.into_iter().chain(step.condition());
-            exprs.for_each(|expr| find_decisive_times(expr, &mut paths));
-        }
-        self.decisive.extend(paths.into_iter().map(|path| (pipeline.source.topic.clone(), path)));
-    }
-
-    /// The times on whose microseconds the result of a history query depends.
+    /// The times on whose microseconds the result of a query can depend.
     pub fn exact_times(pipeline: &Pipeline) -> ComparedColumns {
         let mut paths = Vec::new();
         for step in &pipeline.steps {
@@ -164,7 +101,7 @@ impl ComparedColumns {
         }
 
         let joined = pipeline.joins().map(|join| (&join.right, join.left_width));
-        let mut columns = ComparedColumns { is_strict: true, ..ComparedColumns::default() };
+        let mut columns = ComparedColumns::default();
         for (Pipeline { source, used, .. }, offset) in joined.chain([(pipeline, 0)]) {
             for path in paths.iter().filter(|it| (offset..offset + used.len()).contains(&it[0])) {
                 let own = [&[path[0] - offset], &path[1..]].concat();
@@ -174,40 +111,6 @@ impl ComparedColumns {
         columns
     }
 
-    /// Notes the columns that a history query computes nothing from, if the first `width` expressions
-    /// of its projection go to its client. Their times can have any form.
-    pub fn note_returned(&mut self, pipeline: &Pipeline, width: usize) {
-        let Some((Step::Project(columns), earlier)) = pipeline.steps.split_last() else { return };
-        if earlier.iter().any(|step| matches!(step, Step::Project(_) | Step::Aggregate(_))) {
-            return;
-        }
-
-        let (results, sort_keys) = columns.split_at(width);
-        let computed = results.iter().filter(|it| path_of(it).is_none()).chain(sort_keys);
-        let mut read = Vec::from_iter(computed.flat_map(Expr::columns));
-        read.extend(earlier.iter().flat_map(Step::columns_read));
-
-        let joined = pipeline.joins().map(|join| (&join.right, join.left_width));
-        let sources = Vec::from_iter(joined.chain([(pipeline, 0)]));
-        for &(Pipeline { source, .. }, offset) in &sources {
-            // The uses of a topic are not told apart, and an event time is read from its column.
-            let is_alone =
-                sources.iter().filter(|it| it.0.source.topic == source.topic).count() == 1;
-            let values = source.fields(Part::Value).into_iter().enumerate();
-            let returned = values.filter(|(index, field)| {
-                is_alone
-                    && !read.contains(&(offset + index))
-                    && source.timestamp.as_ref().is_none_or(|it| it.column != field.name)
-            });
-            self.returned.extend(returned.map(|(index, _)| (source.topic.clone(), index)));
-        }
-    }
-
-    /// The positions of the value columns of `source` that [`Self::note_returned`] has found.
-    pub fn returned(&self, source: &Collection) -> Vec<usize> {
-        self.returned.iter().filter(|it| it.0 == source.topic).map(|it| it.1).collect()
-    }
-
     /// Whether any time of `source` is among the columns, as one in a table's key always is.
     pub fn is_of(&self, source: &Collection) -> bool {
         let is_time_key = |it: &Column| it.role == ColumnRole::Key && it.ty.has_time();
@@ -215,12 +118,17 @@ impl ComparedColumns {
             || self.paths.iter().any(|(topic, _)| *topic == source.topic)
     }
 
-    /// `sorted` has the result columns of an ORDER BY.
-    pub fn of(pipeline: &Pipeline, sorted: std::ops::Range<usize>) -> ComparedColumns {
-        let mut columns = ComparedColumns::default();
-        columns.trace(pipeline, sorted.map(|index| vec![index]).collect());
-        columns.trace_decisive(pipeline, Vec::new());
-        columns
+    /// `sorted` has the result columns of an ORDER BY. Returns `None` if the dialect cuts no times.
+    pub fn of(
+        pipeline: &Pipeline,
+        sorted: std::ops::Range<usize>,
+        dialect: Dialect,
+    ) -> Option<ComparedColumns> {
+        (dialect == Dialect::Ksqldb).then(|| {
+            let mut columns = ComparedColumns::default();
+            columns.trace(pipeline, sorted.map(|index| vec![index]).collect());
+            columns
+        })
     }
 
     /// Follows the compared `paths` of a pipeline's result back to its sources.
@@ -263,11 +171,5 @@ impl ComparedColumns {
     pub fn contains(&self, source: &Collection, part: Part, path: &[usize]) -> bool {
         part == Part::Key && source.kind == CollectionKind::Table
             || includes(&self.paths, source, part, path)
-            || includes(&self.decisive, source, part, path)
-    }
-
-    /// Whether the query fails at the microseconds of such a field.
-    pub fn refuses(&self, source: &Collection, part: Part, path: &[usize]) -> bool {
-        self.is_strict || includes(&self.decisive, source, part, path)
     }
 }

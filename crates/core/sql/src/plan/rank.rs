@@ -21,6 +21,9 @@ pub(crate) struct Rank {
     pub order: Vec<Direction>,
     /// The highest number that the query needs. A continuous query always has one.
     pub limit: Option<u64>,
+    /// Whether it has PostgreSQL's dialect, in which the sort keys of times have microseconds.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_standard_values: bool,
 }
 
 impl Rank {
@@ -31,8 +34,10 @@ impl Rank {
 
     /// Appends to `prefix` the bytes by which a row sorts within its partition.
     pub fn sort_key(&self, mut prefix: Vec<u8>, row: &[Value]) -> Vec<u8> {
+        let write =
+            if self.has_standard_values { sortable::write_exactly } else { sortable::write };
         for (value, direction) in row[self.partition_count..].iter().zip(&self.order) {
-            sortable::write(value, *direction, &mut prefix);
+            write(value, *direction, &mut prefix);
         }
         prefix
     }

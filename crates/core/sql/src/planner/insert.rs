@@ -139,7 +139,8 @@ impl Planner<'_> {
                 })?;
             let mismatch = Error::new(format!("{column} is {ty}, but {typed} is {}.", typed.ty));
             let typed = self.without_unknown_fields(typed, ty);
-            let converted = assign(query::check_scalar(typed, "VALUES")?, ty).ok_or(mismatch)?;
+            let scalar = query::check_scalar(typed, "VALUES")?;
+            let converted = assign(scalar, ty, self.dialect()).ok_or(mismatch)?;
             Program::new(&converted, self.host)?.try_eval(&[]).map_err(Error::from)
         };
         value().map_err(|error| error.or_at(expr.position))
@@ -195,7 +196,7 @@ impl Planner<'_> {
         let given = shaped.items;
         let needed = sink.fields(Part::Value);
         let converted = given.iter().zip(&needed).map(|(item, field)| {
-            assign(item.expr.clone(), &field.ty).filter(|_| item.name == field.name)
+            assign(item.expr.clone(), &field.ty, self.dialect()).filter(|_| item.name == field.name)
         });
         let converted = converted
             .collect::<Option<Vec<_>>>()

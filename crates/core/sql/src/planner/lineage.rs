@@ -27,9 +27,10 @@ fn of_type(ty: &Type, order: Option<&ColumnOrder>, default: Option<&Collation>) 
         (&REAL, _) => Meaning::Real,
         (&CITEXT, _) => Meaning::Incomparable("the type CITEXT"),
         (&CHAR, _) => Meaning::Incomparable("the type CHAR(n)"),
-        (&ENUM | &MYSQL_ENUM, _) | (_, Some(ColumnOrder::Labels(_))) => {
-            Meaning::Unordered("the type of an enum")
+        (_, Some(ColumnOrder::Labels(labels))) if !labels.is_empty() => {
+            Meaning::Labels(labels.clone())
         }
+        (&ENUM | &MYSQL_ENUM, _) | (_, Some(ColumnOrder::Labels(_))) => Meaning::ENUM,
         (&OPAQUE, _) | (_, Some(ColumnOrder::Opaque(_))) => {
             Meaning::Unordered("another type than text in its database")
         }

@@ -106,14 +106,17 @@ impl Planner<'_> {
 
         let written =
             |it: &str| if it == key { Some(name.to_string()) } else { catalog.written_name(it) };
+        let (old, shown) = (catalog.plain_view(key), name.to_string());
+        let earlier_zone = old.and_then(|old| old.time_zone.as_deref());
         let view = PlainView {
+            time_zone: self.zone_of_constants(&definition.query, earlier_zone)?,
             key: key.to_owned(),
             statement: restate(text, (key, definition), written),
             inputs: definition.inputs.iter().map(|input| input.text.clone()).collect(),
             calls: definition.calls.clone(),
         };
-        let (old, shown) = (catalog.plain_view(key), name.to_string());
         if let Some(old) = old
+            && old.time_zone == view.time_zone
             && catalog.plain_definition(old).ok() == Some(catalog.plain_definition(&view)?)
         {
             return Ok(Planned::Nothing(format!("The view {shown} has this query already.")));

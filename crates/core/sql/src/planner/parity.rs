@@ -1,9 +1,8 @@
 //! Keeps the result of a SELECT without EMIT from depending on the planner that has taken it.
 //!
 //! The planner of views defines the names, types and values. That of streams gives the same, or else
-//! declines: its times have milliseconds, and it has no intervals. The statement then goes to the
-//! planner of views, and is refused if that does not accept it either. `tests/it/parity.rs` compares
-//! the two.
+//! declines, for example because it has no intervals. The statement then goes to the planner of views,
+//! and is refused if that does not accept it either. `tests/it/parity.rs` compares the two.
 
 use super::{Planner, Select};
 use crate::ast::{Query, Statement};
@@ -12,7 +11,6 @@ use crate::error::Result;
 use crate::expr::differences::DIFFERENCE;
 use crate::expr::postgres::{Function, constant_text};
 use crate::expr::{Expr, Op, standard};
-use crate::format::precision::has_microseconds;
 use crate::limits::MAX_PRECISION;
 use crate::parser::parse_postgres;
 use crate::plan::{ComparedColumns, Step};
@@ -22,14 +20,12 @@ use crate::types::Type;
 fn parsed_text(expr: &Expr) -> Option<&Expr> {
     let is_time = matches!(expr.ty, Type::Time | Type::Timestamp);
     match (&expr.op, &expr.args[..]) {
-        (Op::Cast, [text]) if is_time && text.ty == Type::String => Some(text),
+        (Op::Postgres(Function::CastOfParts), [text]) if is_time && text.ty == Type::String => {
+            Some(text)
+        }
         (Op::Postgres(Function::ParseInZone), [_, text]) => Some(text),
         _ => None,
     }
-}
-
-fn is_cut_constant(expr: &Expr) -> bool {
-    parsed_text(expr).and_then(constant_text).is_some_and(has_microseconds)
 }
 
 /// Whether the planner of views can have more digits for an expression, for some records.
@@ -90,12 +86,12 @@ impl Select {
         exprs.find_map(|expr| expr.find(&test))
     }
 
-    /// Whether the result depends on the microseconds of a column. If it is computed nevertheless,
-    /// it fails at a record that has some.
-    fn reads_microseconds(&self) -> bool {
+    /// Whether the result depends on a time that the planner of views can read in another way: it
+    /// alone has infinite timestamps and the time 24:00.
+    fn reads_foreign_times(&self) -> bool {
         self.with_subqueries().into_iter().any(|select| {
             let times = ComparedColumns::exact_times(&select.pipeline);
-            self.inputs.iter().any(|it| !it.has_milliseconds && times.is_of(&it.source))
+            self.inputs.iter().any(|it| !it.has_own_times && times.is_of(&it.source))
         })
     }
 
@@ -121,11 +117,11 @@ impl Planner<'_> {
             return planned;
         }
 
-        let mut own = match planned.and_then(without_cut_constants) {
+        let mut own = match planned {
             Err(error) if error.is_unsupported() => return self.as_postgres(text).ok_or(error),
             planned => planned?,
         };
-        let differs = own.find(may_differ).is_some() || own.reads_microseconds();
+        let differs = own.find(may_differ).is_some() || own.reads_foreign_times();
         if let Some(other) = differs.then(|| self.as_postgres(text)).flatten() {
             return Ok(Select { key_columns: own.key_columns, ..other });
         }
@@ -140,15 +136,5 @@ impl Planner<'_> {
         };
         let Statement::PostgresSelect(select) = select else { return None };
         self.postgres_select(&select.query).ok()
-    }
-}
-
-fn without_cut_constants(select: Select) -> Result<Select> {
-    match select.find(is_cut_constant).and_then(parsed_text) {
-        Some(text) => Err(standard::only_in_views(format!(
-            "Beside a clause or function that only ksqlDB has, a time has milliseconds. Give {text} \
-             at most three places."
-        ))),
-        None => Ok(select),
     }
 }

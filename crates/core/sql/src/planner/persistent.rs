@@ -123,7 +123,9 @@ impl Planner<'_> {
     /// Whether a topic's sampled keys show that its writer serializes keys as a query would; `None`
     /// if it might not, and there is no sample.
     fn has_own_key_bytes(&self, source: &Collection) -> Result<Option<bool>> {
-        let Some(rewriter) = KeyRewriter::new(source, self.host)? else { return Ok(Some(true)) };
+        let Some(rewriter) = KeyRewriter::new(source, self.dialect(), self.host)? else {
+            return Ok(Some(true));
+        };
         let records = match self.topics.sample(&source.topic, SAMPLED_KEYS) {
             // EXPLAIN needs no permission to read the topic.
             Err(error) if error.kind == ErrorKind::Forbidden => return Ok(None),

@@ -288,7 +288,7 @@ impl Planner<'_> {
                 shaped.partition_by(new_keys, &input, query.partition_by[0].position)?;
             }
         }
-        shaped.number_rows(mode)?;
+        shaped.number_rows(mode, self.dialect())?;
         Ok(shaped)
     }
 

@@ -9,6 +9,7 @@ use super::from::{Flow, KeyColumn, internal_encoding};
 use super::query::{Mode, QueryBody};
 use crate::ast::{Direction, Literal};
 use crate::collection::CollectionKind;
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, Scope};
 use crate::expr::{Expr, Op};
@@ -38,7 +39,7 @@ fn column_for(index: usize, expr: &Expr) -> Expr {
 
 impl QueryBody {
     /// Adds the steps that compute the ROW_NUMBER of the result columns, if they have one.
-    pub(super) fn number_rows(&mut self, mode: Mode) -> Result<()> {
+    pub(super) fn number_rows(&mut self, mode: Mode, dialect: Dialect) -> Result<()> {
         let found = self.outputs().find_map(|item| item.expr.find(&is_row_number).cloned());
         let Some(call @ Expr { op: Op::RowNumber { partition_count, order }, .. }) = &found else {
             return Ok(());
@@ -61,6 +62,7 @@ impl QueryBody {
             is_global,
             order: order.iter().copied().chain(ties.iter().map(|_| tie_order)).collect(),
             limit: None,
+            has_standard_values: dialect == Dialect::Postgres,
         };
 
         let mut columns: Vec<Expr> = constant.into_iter().chain(call.args.clone()).collect();

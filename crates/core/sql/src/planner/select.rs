@@ -83,8 +83,8 @@ pub struct Input {
     pub index: Option<IndexScan>,
     /// Whether a persistent query has the source's rows in a state store, or a local copy has them.
     has_state: bool,
-    /// Whether a query of streams writes the source, so that its times have no microseconds.
-    pub(crate) has_milliseconds: bool,
+    /// Whether a query of streams writes the source, so that both planners read its times alike.
+    pub(crate) has_own_times: bool,
 }
 
 impl Input {
@@ -191,7 +191,7 @@ impl Planner<'_> {
         let writer = self.catalog.materializer(&source.name);
         Input {
             source: source.clone(),
-            has_milliseconds: writer.is_some_and(|it| it.plan.sink.is_some() && !it.plan.is_view()),
+            has_own_times: writer.is_some_and(|it| it.plan.sink.is_some() && !it.plan.is_view()),
             bounds,
             reads_positions: used[source.columns.len()..][1..3].contains(&true),
             index: None,

@@ -228,8 +228,8 @@ impl Planner<'_> {
         self.check_source(&sink)?;
         self.check_replacement(create, &sink)?;
         let schemas = [
-            self.sink_schema(&sink, Part::Key, with)?,
-            self.sink_schema(&sink, Part::Value, with)?,
+            self.sink_schema(&sink, Part::Key, with, Some(&pipeline))?,
+            self.sink_schema(&sink, Part::Value, with, Some(&pipeline))?,
         ];
 
         let like = self.topics.describe(&pipeline.source.topic)?;
@@ -332,16 +332,20 @@ impl Planner<'_> {
 
     /// Derives the key or value schema to register for a query's output topic. If the statement
     /// names an existing schema instead, checks that this schema can represent the output columns.
+    /// `pipeline` is that of a query of streams.
     pub(super) fn sink_schema(
         &self,
         sink: &Collection,
         part: Part,
         with: WithClause<'_>,
+        pipeline: Option<&Pipeline>,
     ) -> Result<Option<(String, Schema)>> {
         let spec = sink.format(part);
         let columns = sink.fields(part);
         let Some(id) = spec.schema_id else {
-            let derived = format::derive_schema(spec, &columns)?;
+            let has_microseconds =
+                pipeline.is_some_and(|it| self.needs_microseconds(sink, part, it));
+            let derived = format::derive_schema_with(spec, &columns, has_microseconds)?;
             return Ok(derived
                 .filter(|_| spec.format.uses_registry())
                 .map(|schema| (format::subject(&sink.topic, part), schema)));

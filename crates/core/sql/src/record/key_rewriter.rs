@@ -9,6 +9,7 @@ use headwater_topology::{Field, Part};
 
 use super::{RowReader, RowWriter};
 use crate::collection::Collection;
+use crate::dialect::Dialect;
 use crate::error::Result;
 use crate::format::Format;
 use crate::host::Host;
@@ -23,17 +24,22 @@ pub struct KeyRewriter {
 
 impl KeyRewriter {
     /// `None` if the source's keys have only one form.
-    pub(crate) fn new(source: &Collection, host: &Arc<dyn Host>) -> Result<Option<KeyRewriter>> {
+    pub(crate) fn new(
+        source: &Collection,
+        dialect: Dialect,
+        host: &Arc<dyn Host>,
+    ) -> Result<Option<KeyRewriter>> {
         let columns = source.fields(Part::Key);
         if source.key_format.format != Format::Json || columns.is_empty() {
             return Ok(None);
         }
 
-        Ok(Some(KeyRewriter {
-            topic: source.topic.clone(),
-            writer: RowWriter::new(&source.key_format, &columns, "", host)?,
-            reader: RowReader::new(&source.key_format, columns, host)?,
-        }))
+        let writer = RowWriter::new(&source.key_format, &columns, "", host)?;
+        let mut reader = RowReader::new(&source.key_format, columns, host)?;
+        if dialect == Dialect::Ksqldb {
+            reader.cut_times(&source.topic, |_| false);
+        }
+        Ok(Some(KeyRewriter { topic: source.topic.clone(), reader, writer }))
     }
 
     /// The bytes that a query writes for a key, if it is readable and they differ.
@@ -50,6 +56,8 @@ impl Plan {
     pub fn key_rewriters(&self, host: &Arc<dyn Host>) -> Result<Vec<KeyRewriter>> {
         let sources = self.pipeline.keyed_inputs(self.sink.is_some());
         let checked = sources.filter(|_| self.format().checks_all_keys());
-        checked.filter_map(|source| KeyRewriter::new(source, host).transpose()).collect()
+        checked
+            .filter_map(|source| KeyRewriter::new(source, self.dialect(), host).transpose())
+            .collect()
     }
 }

@@ -23,7 +23,7 @@ use crate::format::registry::Model;
 use crate::format::resolution::{Resolution, SchemaNode};
 use crate::format::{
     Format, FormatSpec, WriterSchema, delimited, derive_schema, kafka, logical, microseconds,
-    precision, subject,
+    subject,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
@@ -48,27 +48,29 @@ pub(crate) struct RowReader {
     timestamps: Vec<ColumnPath>,
     /// The STRING and BYTES columns and fields that the query uses, in the value of a source.
     texts: Vec<ColumnPath>,
-    compared_times: Option<Box<ComparedTimes>>,
+    times: Times,
     /// Whether another reader decodes the same records, and counts their warnings.
     is_quiet: bool,
-    /// Whether timestamps are read as [`microseconds`], for a materialized view.
-    pub keeps_microseconds: bool,
-    /// The columns that go to a client unchanged, so that such a time can become its text instead.
-    pub returned_columns: Vec<usize>,
-    /// Whether such a row has the time 24:00 instead of midnight.
+    /// Whether the row of a view has the time 24:00 instead of midnight.
     pub keeps_end_of_day: bool,
     /// Whether a row whose schema does not fit the columns gets a note, as [`migration`] describes.
     pub notes_migrations: bool,
     captured: Option<Box<CapturedColumns>>,
 }
 
-/// The times that a query uses as keys or sort values.
-struct ComparedTimes {
-    /// Each column or field, with the warning for a value of it that is cut to milliseconds. Without
-    /// a warning, such a value makes its record unreadable.
-    paths: Vec<(ColumnPath, Option<String>)>,
-    /// Reads the times as they are stored.
-    reader: RowReader,
+/// The form that the TIME and TIMESTAMP values of a row get.
+enum Times {
+    /// That of the decoders, which keep microseconds.
+    Exact,
+    /// These columns and fields are cut to milliseconds. Those that a query uses as keys or sort
+    /// values have a warning.
+    Cut(Vec<(ColumnPath, Option<String>)>),
+    /// That of [`microseconds`].
+    OfViews {
+        is_any_used: bool,
+        /// Reads the TIME values as they are stored, if the query uses any.
+        stored: Option<Box<RowReader>>,
+    },
 }
 
 /// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the
@@ -99,10 +101,8 @@ impl RowReader {
             resolutions: Resolutions::new(spec, &columns, &[], host),
             timestamps: ColumnPath::default().descendants_of_type(&columns, &Type::Timestamp),
             texts: Vec::new(),
-            compared_times: None,
+            times: Times::Exact,
             is_quiet: false,
-            keeps_microseconds: false,
-            returned_columns: Vec::new(),
             keeps_end_of_day: true,
             notes_migrations: false,
             captured: None,
@@ -155,83 +155,72 @@ impl RowReader {
         self.timestamps.clear();
     }
 
-    /// Makes the reader count the times that lose digits, in the fields whose positions meet
-    /// `is_compared`.
-    pub fn count_truncated_times(
-        &mut self,
-        topic: &str,
-        is_compared: impl Fn(&[usize]) -> bool,
-    ) -> Result<()> {
-        let mut wanted = vec![false; self.columns.len()];
-        let mut paths = Vec::new();
-        for ty in [Type::Time, Type::Timestamp] {
-            let times = ColumnPath::default().descendants_of_type(&self.columns, &ty);
-            for path in times.into_iter().filter(|path| is_compared(path.positions())) {
-                let warning = format!(
+    /// Makes the reader cut times to milliseconds. It counts those that lose digits in the fields
+    /// whose positions meet `is_compared`.
+    pub fn cut_times(&mut self, topic: &str, is_compared: impl Fn(&[usize]) -> bool) {
+        let paths = ColumnPath::of_times(&self.columns).into_iter().map(|path| {
+            let warning = is_compared(path.positions()).then(|| {
+                format!(
                     "The column {path} of the topic {topic} is cut to milliseconds, so as a key or \
                      sort value it can merge or reorder rows. To keep all digits of a captured \
                      time, declare it with its stored type, BIGINT or STRING."
-                );
-                wanted[path.positions()[0]] = true;
-                paths.push((path, Some(warning)));
-            }
+                )
+            });
+            (path, warning)
+        });
+        self.times = Times::Cut(paths.collect());
+    }
+
+    /// Makes the reader give times the form that views have. An empty `used` stands for all columns.
+    pub fn read_times_of_views(&mut self, used: &[bool]) -> Result<()> {
+        let is_any_used = ColumnPath::of_times(&self.columns).iter().any(|it| it.is_wanted(used));
+        let mut wanted = vec![false; self.columns.len()];
+        for path in ColumnPath::default().descendants_of_type(&self.columns, &Type::Time) {
+            wanted[path.positions()[0]] |= path.is_wanted(used);
         }
 
-        if !paths.is_empty()
-            && let Some(columns) = precision::stored_columns(&self.columns, self.spec.format)
+        let mut stored = None;
+        if wanted.contains(&true)
+            && let Some(columns) = microseconds::stored_columns(&self.columns, self.spec.format)
         {
             let reader = RowReader::new(&self.spec, columns, &self.host)?;
-            let reader =
-                RowReader { fit: Fit::Narrowing, is_quiet: true, ..reader }.for_source(&wanted);
-            self.compared_times = Some(Box::new(ComparedTimes { paths, reader }));
+            let reader = RowReader { fit: Fit::Narrowing, is_quiet: true, ..reader };
+            stored = Some(Box::new(reader.for_source(&wanted)));
         }
+        self.times = Times::OfViews { is_any_used, stored };
         Ok(())
     }
 
-    /// Makes the reader fail instead of counting, in the fields whose positions meet `is_refused`.
-    pub fn refuse_microseconds(&mut self, is_refused: impl Fn(&[usize]) -> bool) {
-        for (path, warning) in self.compared_times.iter_mut().flat_map(|it| &mut it.paths) {
-            warning.take_if(|_| is_refused(path.positions()));
+    /// Whether a time that the query uses gets another form than the decoders give it.
+    #[inline]
+    pub fn converts_times(&self) -> bool {
+        match &self.times {
+            Times::Exact => false,
+            Times::Cut(paths) => !paths.is_empty(),
+            Times::OfViews { is_any_used, .. } => *is_any_used,
         }
     }
 
-    /// Counts the compared times that have lost digits, or restores their microseconds.
-    fn check_compared_times(
-        &self,
-        field: topology::Field<'_>,
-        bytes: &[u8],
-        row: &mut [Value],
-    ) -> Result<(), FormatError> {
-        let compared = self.compared_times.as_deref();
-        let stored =
-            compared.and_then(|it| it.reader.decode(field, bytes).ok()).unwrap_or_default();
-
-        if self.keeps_microseconds {
-            microseconds::restore(row, &stored, self.keeps_end_of_day);
-            return Ok(());
-        }
-
-        for &index in &self.returned_columns {
-            if let Some((value, stored)) = row.get_mut(index).zip(stored.get(index)) {
-                precision::print_cut_times(value, stored);
+    fn convert_times(&self, field: topology::Field<'_>, bytes: &[u8], row: &mut [Value]) {
+        match &self.times {
+            Times::Exact => {}
+            Times::Cut(paths) => {
+                for (path, warning) in paths {
+                    if path.has_microseconds(row) {
+                        path.cut_microseconds(row);
+                        if let Some(warning) = warning {
+                            self.host.count_warning(WarningCode::TimeTruncated, warning);
+                        }
+                    }
+                }
+            }
+            Times::OfViews { stored, .. } => {
+                let reader = stored.as_ref().filter(|_| self.keeps_end_of_day);
+                let reader = reader.filter(|_| microseconds::has_midnight(row));
+                let stored = reader.and_then(|it| it.decode(field, bytes).ok());
+                microseconds::convert(row, &stored.unwrap_or_default());
             }
         }
-
-        for (path, warning) in compared.iter().flat_map(|it| &it.paths) {
-            let is_cut = |time: &Value| path.any(&stored, &|it| precision::is_truncated(time, it));
-            if !path.any(row, &is_cut) {
-                continue;
-            }
-            let Some(warning) = warning else {
-                return Err(FormatError::Invalid(format!(
-                    "{path} has microseconds, with which only a view and a SELECT with \
-                     PostgreSQL's clauses can compute. For its milliseconds, write \
-                     FROM_UNIXTIME(UNIX_TIMESTAMP({path}))."
-                )));
-            };
-            self.host.count_warning(WarningCode::TimeTruncated, warning);
-        }
-        Ok(())
     }
 
     pub fn removed_columns(
@@ -254,8 +243,8 @@ impl RowReader {
         if self.spec.format == Format::Avro {
             self.captured = CapturedColumns::new(table, part, &self.wanted).map(Box::new);
         }
-        if let Some(times) = &mut self.compared_times {
-            times.reader.note_changed_types(table, part);
+        if let Times::OfViews { stored: Some(reader), .. } = &mut self.times {
+            reader.note_changed_types(table, part);
         }
     }
 
@@ -293,7 +282,7 @@ impl RowReader {
         let mut row = self.decode(field, bytes)?;
         self.check_timestamps(field.topic, &row);
         self.check_texts(field.topic, &row);
-        self.check_compared_times(field, bytes, &mut row)?;
+        self.convert_times(field, bytes, &mut row);
         if field.part == Part::Key && bytes.starts_with(b"{\"") {
             self.check_whole_key(field.topic, bytes, &row);
         }
@@ -392,7 +381,6 @@ impl RowReader {
             && self.spec.format == Format::Json
             && !self.spec.unwrapped
             && !self.columns.is_empty()
-            && self.compared_times.is_none()
             && let json = without_prefix(bytes)
             && !Envelope::may_be(json)
         {
@@ -402,6 +390,9 @@ impl RowReader {
             if reader.read_into(&self.fields(), json, row, dictionaries).is_some() {
                 if !self.timestamps.is_empty() {
                     self.check_timestamps(field.topic, row);
+                }
+                if self.converts_times() {
+                    self.convert_times(field, bytes, row);
                 }
                 return Ok(());
             }

@@ -11,7 +11,7 @@ use crate::format::protobuf::LostNulls;
 use crate::format::registry::Model;
 use crate::format::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, json, kafka,
-    write_json,
+    lost_microseconds, write_json,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
@@ -28,6 +28,8 @@ pub(crate) struct RowWriter {
     prefix: Vec<u8>,
     /// The columns whose NULLs the schema loses, each with its warning.
     lost_nulls: Vec<(LostNulls, String)>,
+    /// The times of which the format holds only milliseconds. In Avro, the schema decides that.
+    coarse_times: Vec<ColumnPath>,
     host: Arc<dyn Host>,
 }
 
@@ -46,6 +48,10 @@ impl RowWriter {
             schema,
             prefix: Vec::new(),
             lost_nulls: Vec::new(),
+            coarse_times: match spec.format {
+                Format::Kafka | Format::JsonSr => ColumnPath::of_times(columns),
+                _ => Vec::new(),
+            },
             host: host.clone(),
         };
         if !spec.format.uses_registry() || columns.is_empty() {
@@ -102,6 +108,11 @@ impl RowWriter {
             if path.any(row, &is_lost) {
                 self.host.count_warning(WarningCode::NullLost, warning);
             }
+        }
+
+        if let Some(path) = self.coarse_times.iter().find(|it| it.has_microseconds(row)) {
+            let error = lost_microseconds(&format!("the format {}", self.spec.format.name()));
+            return Err(error.in_field(&path.to_string()));
         }
 
         out.extend_from_slice(&self.prefix);

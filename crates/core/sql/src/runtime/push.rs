@@ -61,9 +61,7 @@ fn time_decoders(select: &Select, host: &Arc<dyn Host>) -> Result<Vec<Option<Dec
     pipelines
         .map(|it| {
             (depends_on_time && it.source.timestamp.is_some())
-                .then(|| {
-                    Decoder::new(it, TopicFormat::of_source(it, &Default::default(), host)?, false)
-                })
+                .then(|| Decoder::new(it, TopicFormat::of_source(it, None, host)?, false))
                 .transpose()
         })
         .collect()
@@ -81,7 +79,7 @@ impl Push {
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Push> {
         let partition = Arc::new(AtomicI32::new(0));
         let stored_bytes = Arc::new(AtomicUsize::new(0));
-        let mut builder = Builder::for_push(host, partition.clone());
+        let mut builder = Builder::for_push(host, partition.clone(), select.dialect);
         let rows = builder.pipeline(&select.pipeline)?;
         let updates = builder.updates(&rows);
 

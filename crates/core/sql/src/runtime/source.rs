@@ -10,7 +10,7 @@ use headwater_topology::{
 
 use crate::collection::{Collection, ColumnRole, KeyWindow};
 use crate::error::Result;
-use crate::format::{FormatSpec, subject};
+use crate::format::{self, FormatSpec, kafka, subject};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, Pipeline, Plan};
 use crate::record::{ColumnRemoval, RowReader, RowWriter};
@@ -22,45 +22,43 @@ use crate::value::{Row, Value};
 pub(super) struct TopicFormat {
     pub reader: RowReader,
     writer: Option<RowWriter>,
+    /// Whether it is that of a time in the format KAFKA. A join can look for one with microseconds,
+    /// which its stores and repartition topics then have in two more bytes.
+    is_binary_time: bool,
 }
 
 impl TopicFormat {
-    /// The formats of the keys and of the values of a pipeline's source.
+    /// The formats of the keys and of the values of a pipeline's source. With `compared`, they cut
+    /// times to milliseconds.
     pub fn of_source(
         pipeline: &Pipeline,
-        compared: &ComparedColumns,
+        compared: Option<&ComparedColumns>,
         host: &Arc<dyn Host>,
     ) -> Result<[TopicFormat; 2]> {
         let source = &pipeline.source;
         let mut key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
         let mut value = TopicFormat::value(pipeline, host)?;
 
-        for (format, part) in [(&mut key, Part::Key), (&mut value, Part::Value)] {
-            format.reader.count_truncated_times(&source.topic, |path| {
-                compared.contains(source, part, path)
-            })?;
-            format.reader.refuse_microseconds(|path| {
-                !host.skips_errors() && compared.refuses(source, part, path)
-            });
+        if let Some(compared) = compared {
+            for (format, part) in [(&mut key, Part::Key), (&mut value, Part::Value)] {
+                format.reader.cut_times(&source.topic, |it| compared.contains(source, part, it));
+            }
         }
-        value.reader.returned_columns = compared.returned(source);
         Ok([key, value])
     }
 
-    /// The formats of an input's keys and values, which keep the microseconds of times.
+    /// The formats of an input's keys and values, with times as a view has them.
     pub fn with_microseconds(input: &Pipeline, host: &Arc<dyn Host>) -> Result<[TopicFormat; 2]> {
-        let Collection { topic, key_format, .. } = &input.source;
-        let mut key = TopicFormat::key(key_format, input.source.fields(Part::Key), host)?;
+        let mut key =
+            TopicFormat::key(&input.source.key_format, input.source.fields(Part::Key), host)?;
         let mut value = TopicFormat::value(input, host)?;
 
-        key.reader.count_truncated_times(topic, |_| true)?;
-        value.reader.count_truncated_times(topic, |path| input.used[path[0]])?;
+        key.reader.read_times_of_views(&[])?;
+        value.reader.read_times_of_views(&input.used)?;
         if input.source.is_view || input.source.capture.is_some() {
             key.reader.trust_time_units();
             value.reader.trust_time_units();
         }
-        key.reader.keeps_microseconds = true;
-        value.reader.keeps_microseconds = true;
         Ok([key, value])
     }
 
@@ -78,7 +76,9 @@ impl TopicFormat {
         let writer = (!spec.format.uses_registry())
             .then(|| RowWriter::new(spec, &columns, "", host))
             .transpose()?;
-        Ok(TopicFormat { reader: RowReader::new(spec, columns, host)?, writer })
+        let is_binary_time =
+            spec.format == format::Format::Kafka && columns.iter().any(|it| it.ty.has_time());
+        Ok(TopicFormat { reader: RowReader::new(spec, columns, host)?, writer, is_binary_time })
     }
 
     pub fn strict(self) -> TopicFormat {
@@ -101,6 +101,7 @@ impl TopicFormat {
         Ok(TopicFormat {
             reader: RowReader::new(&source.value_format, columns, host)?.for_source(&wanted),
             writer: None,
+            is_binary_time: false,
         })
     }
 }
@@ -147,6 +148,14 @@ impl Plan {
 
 impl Format<Row> for TopicFormat {
     fn encode(&self, _: Field<'_>, row: &Row, out: &mut Vec<u8>) -> Result<(), FormatError> {
+        if self.is_binary_time
+            && let [time] = &row[..]
+            && time.micros() > 0
+        {
+            kafka::write(time, out);
+            out.extend(time.micros().to_be_bytes());
+            return Ok(());
+        }
         self.writer
             .as_ref()
             .expect("the planner repartitions such keys first")
@@ -155,6 +164,14 @@ impl Format<Row> for TopicFormat {
     }
 
     fn decode(&self, field: Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
+        if self.is_binary_time
+            && let Some((ms, micros)) = bytes.split_last_chunk().filter(|_| bytes.len() % 4 == 2)
+            && let micros @ 1..1_000 = u16::from_be_bytes(*micros)
+            && !self.reader.converts_times()
+        {
+            let row = self.reader.read(field, ms)?;
+            return Ok(row.into_iter().map(|time| time.with_micros(micros)).collect());
+        }
         self.reader.read(field, bytes)
     }
 }

@@ -26,6 +26,7 @@ use super::source::{
 };
 use crate::aggregation::Aggregation;
 use crate::collection::CollectionKind;
+use crate::dialect::Dialect;
 use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all, eval_all_or_fail};
@@ -226,7 +227,8 @@ pub(super) struct Builder {
     /// Whether the query writes source timestamps to a state store, in which case they are checked
     /// against `limits`. The check also keeps a far-future timestamp from closing all windows.
     stores_timestamps: bool,
-    compared: ComparedColumns,
+    dialect: Dialect,
+    compared: Option<ComparedColumns>,
     null_groups: NullGroups,
     /// The topics of the tables with which a stream is joined.
     looked_up_topics: Vec<String>,
@@ -253,21 +255,23 @@ impl Builder {
             local: None,
             names: 0,
             null_groups: NullGroups::of_persistent(&plan),
+            dialect: if plan.has_standard_values { Dialect::Postgres } else { Dialect::Ksqldb },
             plan,
             limits,
             tuning: Tuning::default(),
             delays_records: false,
             interleaves_tables: false,
             stores_timestamps: false,
-            compared: ComparedColumns::default(),
+            compared: None,
             looked_up_topics: Vec::new(),
             sink_topic: None,
         }
     }
 
-    pub fn for_push(host: &Arc<dyn Host>, partition: Arc<AtomicI32>) -> Builder {
+    pub fn for_push(host: &Arc<dyn Host>, partition: Arc<AtomicI32>, dialect: Dialect) -> Builder {
         let plan = Options { format: PlanFormat::LOCAL, ..Options::default() };
-        Builder { local: Some(partition), ..Builder::new("push", host, plan, WriteLimits::NONE) }
+        let builder = Builder::new("push", host, plan, WriteLimits::NONE);
+        Builder { local: Some(partition), dialect, ..builder }
     }
 
     /// Adds an operator that drops and reports rows that are too large for a state store or an
@@ -352,7 +356,7 @@ impl Builder {
             && is_mixed
             && combines_rows
             && pipeline.joins_plain_tables();
-        self.compared = ComparedColumns::of(pipeline, 0..0);
+        self.compared = ComparedColumns::of(pipeline, 0..0, self.dialect);
         if self.local.is_some() {
             self.null_groups = NullGroups::of_push(pipeline);
         }
@@ -374,7 +378,7 @@ impl Builder {
     }
 
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
-        self.read(pipeline, TopicFormat::of_source(pipeline, &self.compared, &self.host)?)
+        self.read(pipeline, TopicFormat::of_source(pipeline, self.compared.as_ref(), &self.host)?)
     }
 
     fn read(&mut self, pipeline: &Pipeline, [mut key, value]: [TopicFormat; 2]) -> Result<Rows> {

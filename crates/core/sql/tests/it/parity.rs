@@ -41,18 +41,15 @@ const SHARED: &[&str] = &[
     "COUNT(*), COUNT(DISTINCT i)", "SUM(i), SUM(n), SUM(d), SUM(f::real)", "AVG(i), AVG(d), MIN(d), MAX(d + 1)",
     "STDDEV(i), STDDEV_POP(d), VARIANCE(n), VAR_SAMP(d), VAR_POP(i), VAR_POP(n::float), STDDEV_POP(n::float)",
     "SUM(d) FILTER (WHERE b)", "ROUND(AVG(d), 2)", "MAX(f::real)", "LATEST_BY_OFFSET(d), EARLIEST_BY_OFFSET(t)",
-    "LATEST_BY_OFFSET(i, false)",
+    "LATEST_BY_OFFSET(i, false)", "at", "r->seen", "CAST(at AS STRING)", "COUNT(DISTINCT at)", "LATEST_BY_OFFSET(at)",
+    "MASK(t), at > '2026-01-01 10:00:00.123'", "TIMESTAMP '2026-01-01 00:00:00.000001'", "MIN(at), MAX(at::time)",
+    "at IN ('2026-01-01 10:00:00.123999', '2026-01-01')", "at + INTERVAL '1' MONTH", "EXTRACT(SECOND FROM at)",
+    "EXTRACT(EPOCH FROM at - ms), EXTRACT(SECOND FROM ms - at), EXTRACT(HOUR FROM at - ms)", "at::text::timestamp",
+    "DATE_PART('epoch', at - r->seen)", "at::timestamptz::text", "DATE_TRUNC('milliseconds', at)",
 ];
 
 /// Select lists that need the planner of views, each with a part of the other one's refusal.
 const OF_VIEWS: &[(&str, &str)] = &[
-    ("at", "AT has microseconds"),
-    ("r->seen", "R->SEEN has microseconds"),
-    ("CAST(at AS STRING)", "AT has microseconds"),
-    ("COUNT(DISTINCT at)", "AT has microseconds"),
-    ("LATEST_BY_OFFSET(at)", "AT has microseconds"),
-    ("MASK(t), at > '2026-01-01 10:00:00.123'", "AT has microseconds"),
-    ("TIMESTAMP '2026-01-01 00:00:00.000001'", "at most three places"),
     ("ms - day", "differ by an INTERVAL"),
     ("COALESCE(d, 0)::text", "no fixed scale"),
     ("GENERATE_SERIES(1, 2)", "EXPLODE(GENERATE_SERIES"),
@@ -140,13 +137,10 @@ fn what_only_the_planner_of_views_computes_is_refused_beside_a_lambda() {
 
     let latest = result(&mut session, "SELECT LATEST_BY_OFFSET(at) FROM s").unwrap();
     assert_eq!(latest, ["LATEST_BY_OFFSET TIMESTAMP", r#""2026-01-01T10:00:00.123999""#]);
-    let remedy =
-        format!("SELECT FROM_UNIXTIME(UNIX_TIMESTAMP(at)) FROM s WHERE i = 1 AND {LAMBDA}");
-    assert_eq!(result(&mut session, &remedy).unwrap()[1], r#""2026-01-01T10:00:00.123""#);
 }
 
 #[test]
-fn a_time_that_is_only_returned_keeps_its_microseconds_beside_a_lambda() {
+fn a_time_keeps_its_microseconds_beside_a_lambda() {
     let mut session = session();
     for list in ["at", "r->seen, i", "DISTINCT at"] {
         let select = format!("SELECT {list} FROM s");
@@ -159,8 +153,8 @@ fn a_time_that_is_only_returned_keeps_its_microseconds_beside_a_lambda() {
     // The planner of views returns no struct with a time.
     let nested = result(&mut session, "SELECT r FROM s WHERE i = 1").unwrap();
     assert_eq!(nested[1], r#"{"X":1,"SEEN":"2026-01-01T10:00:00.000001"}"#);
-    let sorted = result(&mut session, &format!("SELECT at FROM s WHERE {LAMBDA} ORDER BY at"));
-    assert!(sorted.unwrap_err().contains("AT has microseconds"));
+    let last = format!("SELECT i FROM s WHERE {LAMBDA} ORDER BY at DESC NULLS LAST LIMIT 1");
+    assert_eq!(result(&mut session, &last).unwrap()[1], "3");
 }
 
 fn number(random: &mut Random, depth: u32) -> String {
@@ -219,22 +213,20 @@ fn a_continuous_query_computes_as_a_select_does() {
 }
 
 #[test]
-fn a_continuous_query_stops_at_microseconds_that_would_change_what_it_computes() {
-    for (query, stops) in [
-        ("SELECT i FROM s WHERE at > ms", true),
-        ("SELECT EXTRACT(EPOCH FROM at - ms) FROM s", true),
-        ("SELECT r->seen::text FROM s", true),
-        ("SELECT i FROM (SELECT i, at AS x, ms FROM s) AS y WHERE x > ms", true),
-        ("SELECT b, COUNT(*) FROM s GROUP BY b HAVING MAX(at) > MIN(ms)", true),
-        (
-            "SELECT TIMESTAMP_DIFFERENCE(at, ms), FROM_UNIXTIME(UNIX_TIMESTAMP(at)) > ms FROM s",
-            false,
-        ),
-        ("SELECT at, EXTRACT(HOUR FROM at), at::date FROM s WHERE at >= '2026-01-01'", false),
+fn a_push_query_has_the_microseconds_of_a_select() {
+    for query in [
+        "SELECT at, r->seen::text, at > r->seen, EXTRACT(EPOCH FROM at - ms) / 2 > 0 FROM s",
+        "SELECT i FROM s WHERE at > '2026-01-01 10:00:00.123456'",
+        "SELECT i FROM s WHERE at = TIMESTAMP '2026-01-01 10:00:00.123456'",
+        "SELECT i FROM s WHERE at::time BETWEEN '10:00:00.1235' AND '10:00:00.124'",
+        "SELECT i FROM s WHERE at - TIMESTAMP '2026-01-01 10:00:00.1235' > INTERVAL '0' SECOND",
+        "SELECT at, COUNT(*) FROM s WHERE i > 0 GROUP BY at",
     ] {
-        let lines = session().run(&format!("{query} EMIT CHANGES")).join("\n");
-        assert_eq!(lines.contains("has microseconds"), stops, "{query}: {lines}");
-        assert_eq!(lines.contains("error"), stops, "{query}: {lines}");
+        let selected = result(&mut session(), &format!("({query})")).expect(query);
+        let pushed = result(&mut session(), &format!("{query} EMIT CHANGES")).expect(query);
+        assert!(selected.len() > 1, "{query}");
+        let rows = Vec::from_iter(pushed.iter().filter_map(|line| line.strip_prefix("push: ")));
+        assert_eq!(rows, selected[1..], "{query}");
     }
 }
 

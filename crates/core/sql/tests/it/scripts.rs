@@ -535,6 +535,11 @@ fn stored_plans_of_version_5() {
 }
 
 #[test]
+fn microseconds() {
+    check("microseconds");
+}
+
+#[test]
 fn precision() {
     check("precision");
 }

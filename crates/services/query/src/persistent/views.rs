@@ -2,8 +2,8 @@
 
 use headwater_sql::limits::MAX_VIEW_RECORD_BYTES;
 use headwater_sql::{
-    Catalog, Change, Collection, CollectionKind, Format, FormerView, Host, NewTopic,
-    PersistentQuery, Prepared, Replacement, Type,
+    Catalog, Change, Collection, CollectionKind, FormerView, Host, NewTopic, PersistentQuery,
+    Prepared, Replacement,
 };
 
 use crate::catalog::State;
@@ -173,17 +173,6 @@ async fn check_input(server: &Server, state: &State, input: &Collection) -> Resu
         return Err(Failure::statement(format!(
             "The topic of {name} has rows from before its query, which the view would include. \
              DROP {name} with DELETE TOPIC, and create it again."
-        )));
-    }
-
-    let is_time = |ty: &Type| matches!(ty, Type::Time | Type::Timestamp);
-    let formats = [input.key_format.format, input.value_format.format];
-    if formats.contains(&Format::ProtobufNoSr)
-        && input.columns.iter().any(|column| column.ty.contains(&is_time))
-    {
-        return Err(Failure::statement(format!(
-            "A view cannot read {name}, because a time in the format PROTOBUF_NOSR would lose \
-             its microseconds."
         )));
     }
     Ok(())

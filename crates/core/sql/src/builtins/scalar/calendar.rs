@@ -1,5 +1,7 @@
 //! The calendar functions of standard SQL, in UTC.
 
+use bigdecimal::BigDecimal;
+
 use super::{integer, text};
 use crate::builtins::Body::{Plain, Prepared};
 use crate::builtins::{Bound, Call, Function};
@@ -23,12 +25,25 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("NOW", &["() TIMESTAMP"], "The current time.", ("NOW()", "1970-01-02T00:00:00.001"), Prepared(now)),
     Function::new("TIMESTAMP_DIFFERENCE", &["(end TIMESTAMP, start TIMESTAMP) BIGINT"], "What `end - start` computes: the milliseconds from one timestamp to another.",
         ("TIMESTAMP_DIFFERENCE(TIMESTAMP '2024-01-31 00:01', TIMESTAMP '2024-01-31')", "60000"),
-        Plain(|args| integer(args, 0).checked_sub(integer(args, 1)).map(Value::BigInt).ok_or_else(out_of_range))),
+        Prepared(difference)),
 ];
 
 fn now(call: &Call<'_>) -> Result<Bound, ValueError> {
     let host = call.host.clone();
     Ok(Box::new(move |_| Ok(Value::Timestamp(host.now_ms()))))
+}
+
+/// With PostgreSQL's values, the operator has a decimal result, whose places are the microseconds.
+fn difference(call: &Call<'_>) -> Result<Bound, ValueError> {
+    let is_exact = *call.result != Type::BigInt;
+    Ok(Box::new(move |args| {
+        let ms = integer(args, 0).checked_sub(integer(args, 1)).ok_or_else(out_of_range)?;
+        if !is_exact {
+            return Ok(ms.into());
+        }
+        let micros = i128::from(args[0].micros()) - i128::from(args[1].micros());
+        Ok(BigDecimal::new((i128::from(ms) * 1_000 + micros).into(), 3).into())
+    }))
 }
 
 fn normalize(args: &[Value]) -> Outcome {
@@ -104,5 +119,5 @@ fn add_interval(args: &[Value]) -> Outcome {
     let sum = days.and_then(|days| {
         (i64::from(days) * DAY_MS + ms.rem_euclid(DAY_MS)).checked_add(integer(args, 2))
     });
-    sum.map(Value::Timestamp).ok_or_else(out_of_range)
+    Ok(Value::Timestamp(sum.ok_or_else(out_of_range)?).with_micros(args[0].micros()))
 }

@@ -68,10 +68,13 @@ fn shift(args: &[Value], sign: i64) -> Outcome {
     let base = integer(args, 2);
     let shifted = match args[2] {
         Value::Date(_) => i32::try_from((base * DAY_MS + ms) / DAY_MS).ok().map(Value::Date),
-        Value::Time(_) => Some(Value::Time((base + ms).rem_euclid(DAY_MS) as i32)),
+        Value::Time(_) | Value::FineTime(..) => {
+            Some(Value::Time((base + ms).rem_euclid(DAY_MS) as i32))
+        }
         _ => base.checked_add(ms).map(Value::Timestamp),
     };
-    shifted.ok_or_else(|| ValueError::out_of_range("The result is out of range."))
+    let shifted = shifted.ok_or_else(|| ValueError::out_of_range("The result is out of range."))?;
+    Ok(shifted.with_micros(args[2].micros()))
 }
 
 fn or_now(call: &Call<'_>, unit_ms: i64, convert: fn(i64) -> Value) -> Result<Bound, ValueError> {
@@ -129,8 +132,9 @@ fn convert_tz(call: &Call<'_>) -> Result<Bound, ValueError> {
     let to = Compiled::new(call, 2, find_zone)?;
     Ok(Box::new(move |args| {
         let at = integer(args, 0);
-        from.with(args, |from| {
+        let converted = from.with(args, |from| {
             to.with(args, |to| Ok(Value::Timestamp(to.offset_ms(at)? - from.offset_ms(at)? + at)))
-        })
+        })?;
+        Ok(converted.with_micros(args[0].micros()))
     }))
 }

@@ -74,12 +74,13 @@ pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
     }
 }
 
-/// The cast of an array, a map or a struct of a stream, whose times count milliseconds.
+/// The cast of an array, a map or a struct of a stream, or of a text to the time of a stream.
 pub(super) fn prepare_parts(call: &Expr) -> Result<Bound, ValueError> {
     fn of_part(value: &Value, from: &Type, to: &Type) -> Outcome {
-        match standard::has_own_cast(from, to) {
-            true => convert(value, from, to),
-            false => cast::cast_with(value, from, to, of_part),
+        match value {
+            _ if standard::has_own_cast(from, to) => convert(value, from, to),
+            Value::String(text) if to.is_temporal() => cast::parse_exactly(text, to),
+            _ => cast::cast_with(value, from, to, of_part),
         }
     }
 

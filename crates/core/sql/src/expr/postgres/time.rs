@@ -40,13 +40,15 @@ pub(super) fn instant(value: &Value) -> Result<i64, ValueError> {
 
 /// Converts the time or the timestamp of a stream, which counts milliseconds.
 pub(super) fn in_microseconds(args: &[Value], ty: &Type) -> Outcome {
-    let micros = checked(integer(&args[0]).checked_mul(MILLISECOND))?;
+    let micros = checked(integer(&args[0]).checked_mul(MILLISECOND))? + i64::from(args[0].micros());
     Ok(if *ty == Type::Time { micros.into() } else { Value::Timestamp(micros) })
 }
 
 /// A timestamp as the queries of streams have it.
 pub(super) fn in_milliseconds(args: &[Value], _: &Type) -> Outcome {
-    Ok(Value::Timestamp(integer(&args[0]).div_euclid(MILLISECOND)))
+    let micros = integer(&args[0]);
+    let ms = Value::Timestamp(micros.div_euclid(MILLISECOND));
+    Ok(ms.with_micros(micros.rem_euclid(MILLISECOND) as u16))
 }
 
 /// Converts the dates by which a source represents `infinity` and `-infinity` to those of the texts.

@@ -93,17 +93,20 @@ impl Layout {
         self.field_node(name).map(|id| self.collations[id].as_deref())
     }
 
-    /// Whether the field `name` has an enum that has some of `labels` in another order.
-    pub fn reorders(&self, name: &str, labels: &[String]) -> bool {
+    /// The labels of the enum that the field `name` has, with commas between them.
+    pub fn labels_of(&self, name: &str) -> Option<&str> {
         let element = self.field_node(name).map(|id| match &self.nodes[id] {
             Node::Array(item) => self.without_null(*item),
             _ => id,
         });
-        let written = element.and_then(|id| self.labels[id].as_deref());
+        self.labels[element?].as_deref()
+    }
 
+    /// Whether the field `name` has an enum that has some of `labels` in another order.
+    pub fn reorders(&self, name: &str, labels: &[String]) -> bool {
         // The schema does not escape a comma, so its list is ambiguous if a label has one.
         let rank = |label: &str| labels.iter().position(|known| known == label);
-        written
+        self.labels_of(name)
             .filter(|written| *written != labels.join(","))
             .is_some_and(|written| !written.split(',').filter_map(rank).is_sorted())
     }

@@ -210,9 +210,16 @@ fn node(avro: AvroType<'_>) -> Node {
 
 /// Derives the Avro schema that Kafka Connect would generate: every field is nullable, and a map is
 /// a list of entries because its keys are nullable.
-pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
-    let nullable =
-        |ty: &Type, name: &str| Ok::<_, Error>(format!(r#"["null",{}]"#, derive(ty, name)?));
+///
+/// Connect has no times with microseconds, so those have the names that sinks know from Debezium.
+pub(super) fn derive(ty: &Type, name: &str, has_microseconds: bool) -> Result<String> {
+    let nullable = |ty: &Type, name: &str| {
+        Ok::<_, Error>(format!(r#"["null",{}]"#, derive(ty, name, has_microseconds)?))
+    };
+    let in_microseconds = |logical: &str, connect: &str| {
+        let connect = format!(r#""connect.version":1,"connect.name":"io.debezium.time.{connect}""#);
+        format!(r#"{{"type":"long",{connect},"logicalType":"{logical}"}}"#)
+    };
 
     let record = |fields: &[Field], name: &str, extra: &str| {
         let mut members = Vec::new();
@@ -239,6 +246,10 @@ pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
         Type::Integer => r#""int""#.to_owned(),
         Type::BigInt => r#""long""#.to_owned(),
         Type::Date => logical("int", "date", "Date", ""),
+        Type::Time if has_microseconds => in_microseconds("time-micros", "MicroTime"),
+        Type::Timestamp if has_microseconds => {
+            in_microseconds("timestamp-micros", "MicroTimestamp")
+        }
         Type::Time => logical("int", "time-millis", "Time", ""),
         Type::Timestamp => logical("long", "timestamp-millis", "Timestamp", ""),
         Type::Decimal { precision, scale } => {

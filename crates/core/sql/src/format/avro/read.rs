@@ -6,8 +6,8 @@ use headwater_schema::binary::{Strictness, avro};
 
 use super::{Layout, Member, Node};
 use crate::error::ValueError;
-use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
-use crate::format::precision::AS_STORED;
+use crate::format::logical::{VARIABLE_DECIMAL, from_units, variable_decimal};
+use crate::format::microseconds::AS_STORED;
 use crate::format::{adapt, find_field, from_number, in_field, internal, mismatch};
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
@@ -89,7 +89,8 @@ impl<'a> Reader<'a> {
             Node::Null => Value::Null,
             Node::Boolean => input.boolean()?.into(),
             Node::Integer(..) if matches!(ty, Some(&AS_STORED)) => input.long()?.into(),
-            Node::Integer(own, unit) => from_number(input.long()?.div_euclid(*unit), own)?,
+            Node::Integer(own, 1) => from_number(input.long()?, own)?,
+            Node::Integer(own, unit) => from_units(input.long()?, *unit, own)?,
             Node::Float => f64::from(input.float()?).into(),
             Node::Double => input.double()?.into(),
             Node::String if ty.is_none_or(|ty| self.is_unwanted && *ty == Type::String) => {

@@ -5,8 +5,9 @@ use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 
 use super::{Layout, Member, Node};
 use crate::error::ValueError;
+use crate::format::logical::to_units;
 use crate::format::registry::Expansion;
-use crate::format::{find_field, in_field, read_json};
+use crate::format::{find_field, in_field, lost_microseconds, read_json};
 use crate::types::{Field, Type};
 use crate::value::Value;
 
@@ -33,8 +34,11 @@ impl Layout {
         match (&self.nodes[id], value, ty) {
             (Node::Null, Value::Null, _) => {}
             (Node::Boolean, Value::Boolean(value), _) => out.push((*value).into()),
+            (Node::Integer(_, 1), ..) if value.micros() > 0 => {
+                return Err(lost_microseconds("the topic's Avro schema"));
+            }
             (Node::Integer(own, unit), ..) => {
-                let number = value.as_i64().and_then(|number| number.checked_mul(*unit));
+                let number = if *unit == 1 { value.as_i64() } else { to_units(value, *unit) };
                 write_long(
                     out,
                     number

@@ -11,7 +11,6 @@ use super::{Layout, Role};
 use crate::error::ValueError;
 use crate::format::internal::{self, Input};
 use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
-use crate::format::precision::AS_STORED;
 use crate::format::{adapt, find_field, from_number, in_field, mismatch};
 use crate::temporal;
 use crate::types::{Field, Type};
@@ -259,18 +258,19 @@ impl Layout {
         }
 
         let [_, a, b, c, d] = parts.map(|part| i64::from(part.bits as i32));
+        let micros = |nanos: i64| (nanos.max(0) / 1_000 % 1_000) as u16;
         let value = match role {
-            Role::Timestamp if *ty == AS_STORED => format!(".{b:09}").as_str().into(),
-            Role::Time if *ty == AS_STORED => format!(".{d:09}").as_str().into(),
-            Role::Timestamp => Value::Timestamp(
-                (parts[1].bits as i64).saturating_mul(1_000).saturating_add(b / 1_000_000),
-            ),
+            Role::Timestamp => {
+                let ms = (parts[1].bits as i64).saturating_mul(1_000).saturating_add(b / 1_000_000);
+                Value::Timestamp(ms).with_micros(micros(b))
+            }
             Role::Date => Value::Date(
                 temporal::days(a, b, c)
                     .ok_or_else(|| ValueError::out_of_range("The date does not exist."))?,
             ),
             Role::Time => {
                 from_number(((a * 60 + b) * 60 + c) * 1_000 + d / 1_000_000, &Type::Time)?
+                    .with_micros(micros(d))
             }
             _ => internal::decimal(parts[1].bytes, c)?,
         };

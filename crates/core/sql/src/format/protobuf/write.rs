@@ -167,21 +167,22 @@ impl Layout {
 
     fn write_nested(&self, id: usize, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Written {
         let (message, role) = &self.messages[id];
+        let nanos = |ms: i64| ms.rem_euclid(1_000) * 1_000_000 + i64::from(value.micros()) * 1_000;
         let numbers: [i64; 4] = match (role, value, ty) {
             (_, Value::Struct(values), Type::Struct(fields)) => {
                 return self.write(id, values, fields, out);
             }
             (Role::Wrapper, ..) => return self.write_field(id, &message.fields[0], value, ty, out),
-            (Role::Timestamp, Value::Timestamp(ms), _) => {
-                [ms.div_euclid(1_000), ms.rem_euclid(1_000) * 1_000_000, 0, 0]
+            (Role::Timestamp, Value::Timestamp(ms) | Value::FineTimestamp(ms, _), _) => {
+                [ms.div_euclid(1_000), nanos(*ms), 0, 0]
             }
             (Role::Date, Value::Date(days), _) => {
                 let (year, month, day) = temporal::civil((*days).into());
                 [year, month, day, 0]
             }
-            (Role::Time, Value::Time(ms), _) => {
-                [ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000 * 1_000_000]
-                    .map(i64::from)
+            (Role::Time, Value::Time(ms) | Value::FineTime(ms, _), _) => {
+                let ms = i64::from(*ms);
+                [ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, nanos(ms)]
             }
             (Role::Decimal, Value::Decimal(number), _) => {
                 // A quotient lacks its trailing zeros, and readers expect the scale of the column.

@@ -14,7 +14,7 @@ use crate::types::Type;
 
 /// Converts an argument of a calendar function to TIMESTAMP from a DATE, a STRING, or epoch
 /// milliseconds such as ROWTIME.
-fn as_timestamp(expr: Expr) -> Expr {
+pub(super) fn as_timestamp(expr: Expr) -> Expr {
     match expr.ty {
         Type::Date | Type::String => expr.cast(&Type::Timestamp),
         Type::BigInt => {
@@ -62,13 +62,13 @@ impl Analyzer<'_> {
         }
         match (name, &typed[..]) {
             ("DATE_PART", [field, time]) if self.is_difference(time) => {
-                let part = differences::extract(field, time.clone())?;
-                Ok(match (self.dialect, written, &part.ty) {
-                    (Dialect::Ksqldb, ..) => part,
-                    (_, "DATE_PART", _) => part.cast(&Type::Double),
-                    (_, _, Type::Double) => part.cast(&Type::decimal(25, 6)),
+                let part = differences::extract(field, time.clone(), self.dialect)?;
+                let exact = match part.ty {
+                    _ if !is_standard => return Ok(part),
+                    Type::Double => part.cast(&Type::decimal(25, 6)),
                     _ => part.cast(&Type::decimal(19, 0)),
-                })
+                };
+                Ok(if written == "DATE_PART" { exact.cast(&Type::Double) } else { exact })
             }
             _ if !is_standard => self.resolve(function, typed, &arguments),
             _ if written == "||" => {
@@ -131,7 +131,7 @@ impl Analyzer<'_> {
                 _ => None,
             };
             let expr = unit.map_or_else(
-                || self.expr(arg),
+                || self.operand(arg),
                 |ms| Ok(Expr::literal(Literal::BigInt(ms), Type::BigInt)),
             )?;
             let expr = match (function.name, widens_sums, &expr.ty) {
@@ -194,7 +194,7 @@ impl Analyzer<'_> {
 
     fn lambda_call(&mut self, function: &Function, args: &[ast::Expr]) -> Result<Expr> {
         let misuse = || signature::usage_error(function, "these arguments");
-        let collection = self.expr(args.first().ok_or_else(misuse)?)?;
+        let collection = self.operand(args.first().ok_or_else(misuse)?)?;
         let item = match &collection.ty {
             Type::Array(item) => vec![(**item).clone()],
             Type::Map(key, value) => vec![(**key).clone(), (**value).clone()],
@@ -214,7 +214,7 @@ impl Analyzer<'_> {
                 (Type::map(key.ty.clone(), value.ty.clone()), vec![key, value])
             }
             ("REDUCE", [state, step], _) => {
-                let state = self.expr(state)?;
+                let state = self.operand(state)?;
                 let step = self.lambda(step, &[vec![state.ty.clone()], item].concat())?;
                 if step.ty.common(&state.ty).as_ref() != Some(&state.ty) {
                     let given = &step.ty;
@@ -249,7 +249,7 @@ impl Analyzer<'_> {
         };
         let outer = self.variables.len();
         self.variables.extend(names.iter().cloned().zip(types.iter().cloned()));
-        let body = self.expr(&lambda.args[0]);
+        let body = self.operand(&lambda.args[0]);
         self.variables.truncate(outer);
         body
     }

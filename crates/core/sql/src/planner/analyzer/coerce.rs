@@ -5,8 +5,9 @@ use bigdecimal::ToPrimitive;
 
 use crate::ast::Literal;
 use crate::cast;
+use crate::dialect::Dialect;
 use crate::error::{Error, Result};
-use crate::expr::{Expr, Op};
+use crate::expr::{Expr, Op, standard};
 use crate::types::Type;
 
 /// The common type to which both `target` and the expression `expr` can be coerced, if there is
@@ -71,8 +72,16 @@ pub(super) fn unify(exprs: Vec<Expr>) -> Result<(Vec<Expr>, Type)> {
 }
 
 /// Converts an expression to the type of a column, for INSERT.
-pub(crate) fn assign(expr: Expr, target: &Type) -> Option<Expr> {
-    is_assignable(&expr, target).then(|| expr.cast(target))
+pub(crate) fn assign(expr: Expr, target: &Type, dialect: Dialect) -> Option<Expr> {
+    is_assignable(&expr, target).then(|| with_microseconds(expr.cast(target), dialect))
+}
+
+/// Completes an expression. Until then, each of its conversions from a text is a plain cast.
+pub(super) fn with_microseconds(mut expr: Expr, dialect: Dialect) -> Expr {
+    if dialect == Dialect::Postgres {
+        standard::keep_microseconds(&mut expr);
+    }
+    expr
 }
 
 fn is_assignable(expr: &Expr, target: &Type) -> bool {

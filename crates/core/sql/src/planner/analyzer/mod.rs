@@ -15,14 +15,14 @@ use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
 use crate::dialect::Dialect;
 use crate::error::{Error, Result, suggestion};
 use crate::expr::meaning::{self, Meaning};
-use crate::expr::postgres::{Function, REAL, TIMESTAMPTZ};
+use crate::expr::postgres::{Function, REAL, TIMESTAMPTZ, constant_text};
 use crate::expr::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op, differences, standard};
 use crate::host::Host;
 use crate::limits::MAX_OPERATORS;
 use crate::types::{Field, Type};
 use crate::{cast, temporal};
-use coerce::unify;
+use coerce::{unify, with_microseconds};
 
 pub(crate) use coerce::assign;
 pub(super) use shared::ksqldb_function;
@@ -63,6 +63,10 @@ impl<'a> Analyzer<'a> {
     }
 
     pub fn expr(&mut self, expr: &ast::Expr) -> Result<Expr> {
+        self.operand(expr).map(|typed| with_microseconds(typed, self.dialect))
+    }
+
+    fn operand(&mut self, expr: &ast::Expr) -> Result<Expr> {
         let typed = match &expr.kind {
             ExprKind::Column { source, name } => {
                 let column = self.column(source.as_deref(), name);
@@ -89,7 +93,9 @@ impl<'a> Analyzer<'a> {
                 let args = self.with_differences(|it| it.with_intervals(&expr.args));
                 args.and_then(|args| self.apply(kind, args))
             }
-            ExprKind::Cast(ty) => self.expr(&expr.args[0]).and_then(|value| self.cast(value, ty)),
+            ExprKind::Cast(ty) => {
+                self.operand(&expr.args[0]).and_then(|value| self.cast(value, ty))
+            }
             // PostgreSQL has no literal of a double.
             ExprKind::Literal(Literal::Double(number)) if self.dialect == Dialect::Postgres => {
                 literal(&Literal::Decimal(number.to_string()))
@@ -132,6 +138,7 @@ impl<'a> Analyzer<'a> {
         let is_standard = self.dialect == Dialect::Postgres;
         if is_standard && matches!(kind, ExprKind::Compare(_) | ExprKind::Between) {
             convert_texts_beside_date(&mut args);
+            convert_record_time_beside_microseconds(&mut args);
         }
         let mut typed = match self.scope.has_inferred_columns {
             true => inferred_operator(kind, args)?,
@@ -149,10 +156,8 @@ impl<'a> Analyzer<'a> {
             )));
         }
 
-        // The cast tells the operator, which needs microseconds, from TIMESTAMP_DIFFERENCE.
-        let is_difference = typed.is_call_of(&[differences::DIFFERENCE]);
-        for time in typed.args.iter_mut().filter(|_| is_difference) {
-            *time = Expr::new(Op::Cast, Type::Timestamp, vec![time.clone()]);
+        if typed.is_call_of(&[differences::DIFFERENCE]) {
+            typed.ty = differences::EXACT_DIFFERENCE;
         }
         standard::operator(typed)
     }
@@ -208,7 +213,7 @@ impl<'a> Analyzer<'a> {
     fn all(&mut self, exprs: &[ast::Expr]) -> Result<Vec<Expr>> {
         let mut typed = Vec::with_capacity(exprs.len());
         for expr in exprs {
-            typed.push(self.expr(expr)?);
+            typed.push(self.operand(expr)?);
         }
         Ok(typed)
     }
@@ -230,7 +235,7 @@ impl<'a> Analyzer<'a> {
                 ExprKind::Interval { months, milliseconds, .. } => {
                     differences::interval(months, milliseconds)?
                 }
-                _ => Some(self.expr(operand)?).filter(|it| self.is_difference(it)).ok_or_else(
+                _ => Some(self.operand(operand)?).filter(|it| self.is_difference(it)).ok_or_else(
                     || Error::new("An INTERVAL compares only with a difference of timestamps."),
                 )?,
             });
@@ -488,16 +493,33 @@ fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
     Ok(Expr::new(Op::Arithmetic(operator), Type::decimal(whole + scale, scale), args))
 }
 
-/// Whether ROWTIME, WINDOWSTART or WINDOWEND is among the operands of a comparison. If so, each
-/// constant that is the text of a time becomes its milliseconds.
-pub(super) fn compare_with_record_time(operands: &mut [Expr]) -> bool {
-    let is_time = |arg: &Expr| match &arg.op {
-        Op::Column(_, name) if arg.ty == Type::BigInt => {
+fn is_record_time(expr: &Expr) -> bool {
+    match &expr.op {
+        Op::Column(_, name) if expr.ty == Type::BigInt => {
             [ROWTIME, WINDOWSTART, WINDOWEND].contains(&name.rsplit('.').next().unwrap_or(name))
         }
         _ => false,
+    }
+}
+
+/// Makes a record's time a timestamp, if it is compared with one that milliseconds may not hold.
+fn convert_record_time_beside_microseconds(operands: &mut [Expr]) {
+    let is_fine = |it: &Expr| constant_text(it).is_some_and(|it| temporal::micros_of_text(it) > 0);
+    let may_be_fine = |it: &Expr| match it.ty {
+        Type::Timestamp => !it.columns().is_empty() || it.find(&is_fine).is_some(),
+        _ => is_fine(it),
     };
-    let has_time = operands.iter().any(is_time);
+    if operands.iter().any(is_record_time) && operands.iter().any(may_be_fine) {
+        for ms in operands.iter_mut().filter(|it| matches!(it.ty, Type::Integer | Type::BigInt)) {
+            *ms = calls::as_timestamp(ms.clone().cast(&Type::BigInt));
+        }
+    }
+}
+
+/// Whether ROWTIME, WINDOWSTART or WINDOWEND is among the operands of a comparison. If so, each
+/// constant that is the text of a time becomes its milliseconds.
+pub(super) fn compare_with_record_time(operands: &mut [Expr]) -> bool {
+    let has_time = operands.iter().any(is_record_time);
     for operand in operands.iter_mut().filter(|_| has_time) {
         if let Op::Literal(Literal::String(text)) = &operand.op
             && let Some(ms) = temporal::parse_timestamp(text)

@@ -102,6 +102,7 @@ impl Analyzer<'_> {
             return Ok(expr);
         }
 
+        self.check_labels(&expr)?;
         let collation = match (expr.as_test(), &expr.op) {
             (
                 Some(Op::Compare(Comparison::Equal | Comparison::NotEqual | Comparison::Distinct)),
@@ -125,6 +126,26 @@ impl Analyzer<'_> {
             None => Ok(arg),
         });
         Ok(Expr { args: compared.collect::<Result<_>>()?, ..expr })
+    }
+
+    /// Refuses the comparison of an enum's column with a constant that is none of its labels.
+    fn check_labels(&self, expr: &Expr) -> Result<()> {
+        let compared = match (expr.as_test(), &expr.op) {
+            (Some(Op::Compare(_) | Op::In), _) => Vec::from_iter(&expr.args),
+            (_, Op::Case { has_operand: true }) => {
+                let tests = expr.args[1..].chunks_exact(2).map(|branch| &branch[0]);
+                tests.chain(&expr.args[..1]).collect()
+            }
+            _ if expr.is_call_of(&["NULLIF"]) => Vec::from_iter(&expr.args),
+            _ => return Ok(()),
+        };
+        let labels = compared.iter().find_map(|it| match self.standard_meaning(it)? {
+            Meaning::Labels(labels) => Some(labels),
+            _ => None,
+        });
+
+        let Some((planner, labels)) = self.planner.zip(labels) else { return Ok(()) };
+        compared.into_iter().try_for_each(|operand| planner.check_labels(operand, &labels))
     }
 
     fn sorted_by(&self, mut expr: Expr, keys: std::ops::Range<usize>) -> Result<Expr> {

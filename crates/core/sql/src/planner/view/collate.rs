@@ -51,6 +51,8 @@ pub(super) struct Orders {
     pub of_result: BTreeMap<usize, ColumnOrder>,
     columns: BTreeMap<ColumnId, Derived>,
     warnings: BTreeSet<String>,
+    /// The operands without columns that belong to an enum, each with the labels of that.
+    enum_constants: Vec<(Expr, Vec<String>)>,
 }
 
 /// Whether a key is to be equal for the texts that a nondeterministic collation takes for equal.
@@ -308,6 +310,7 @@ impl Orders {
 
         let operands = self.resolve_all(expr.args.iter_mut())?;
         let derived = Derived::merged(&operands);
+        self.enum_constants.extend(derived.enum_constants(&expr.args));
         let Op::Postgres(function) = expr.op else { return Ok(derived.within(&expr.ty)) };
 
         // ILIKE has become LIKE of two calls of LOWER, which must have the same rules.
@@ -504,7 +507,8 @@ impl Binder<'_> {
         }
 
         take(&mut self.orders.warnings).into_iter().for_each(|text| self.planner.host.warn(text));
-        Ok(())
+        let constants = take(&mut self.orders.enum_constants);
+        constants.iter().try_for_each(|(value, labels)| self.planner.check_labels(value, labels))
     }
 
     fn collate_relation(&mut self, relation: &mut Relation) -> Result<()> {

@@ -112,6 +112,19 @@ impl Derived {
         }
     }
 
+    /// Those of the operands from which this was merged that can be constants of its enum.
+    pub fn enum_constants(&self, operands: &[Expr]) -> Vec<(Expr, Vec<String>)> {
+        let Some(labels) = self.labels.as_ref().filter(|it| !it.in_order.is_empty()) else {
+            return Vec::new();
+        };
+        let is_constant = |it: &&Expr| *it.ty.item_or_self() == ENUM && it.columns().is_empty();
+        operands
+            .iter()
+            .filter(is_constant)
+            .map(|it| (it.clone(), labels.in_order.clone()))
+            .collect()
+    }
+
     /// What a result of this type keeps.
     pub fn within(mut self, ty: &Type) -> Derived {
         if !ty.contains(&|it| matches!(*it, Type::String | CHAR | CITEXT | MYSQL_ENUM)) {

@@ -35,9 +35,6 @@ impl Binder<'_> {
     }
 
     /// The cast to a type that is not built in, or to an array of one.
-    ///
-    /// A constant is not checked against the labels, because the database may have added it since
-    /// the source has read them.
     pub(super) fn cast_to_enum(&self, value: Expr, target: &CastTarget) -> Result<Expr> {
         let (item, ty) = match target {
             CastTarget::Array(item) => (&**item, Type::array(ENUM)),
@@ -52,6 +49,12 @@ impl Binder<'_> {
             it.name == *name && schema.as_ref().is_none_or(|schema| it.schema == *schema)
         });
         let (known, is_ambiguous) = (named.next(), named.next().is_some());
+        if let Some(known) = known.filter(|_| !is_ambiguous && value.ty.item_or_self() != &ENUM)
+            && is_constant(&value)
+        {
+            self.planner.check_labels(&cast(value.clone(), &ty)?, &known.labels)?;
+        }
+
         // The sources of earlier releases have not stored the names of their enums.
         let may_be_enum = known.is_some()
             || schema.is_some()

@@ -167,8 +167,8 @@ impl Binder<'_> {
             FromItem::Input(name, alias) => {
                 self.input(name, alias).map_err(|error| error.or_at(name.name.position))
             }
-            FromItem::Subquery { query, alias, view: Some(view), .. } if self.is_granted(view) => {
-                self.granted(view, query, alias)
+            FromItem::Subquery { query, alias, view: Some(view), .. } => {
+                self.plain_view(view, query, alias)
             }
             FromItem::Subquery { query, alias, levels_up, .. } => {
                 self.derived_table(query, alias, outer.and_then(|it| it.levels().nth(*levels_up)))

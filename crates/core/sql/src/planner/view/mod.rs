@@ -35,6 +35,7 @@ mod opaque;
 mod operators;
 mod output;
 mod overloads;
+mod plain;
 mod precision;
 mod reals;
 mod relation;
@@ -173,7 +174,8 @@ impl Planner<'_> {
         let (mut pipeline, columns, spellings) = self.view_pipeline(definition, own, earlier)?;
         let sink = self.view_table(name, columns, &pipeline.source, with, text)?;
         let sink = Collection { spellings, ..sink };
-        let schemas = Vec::from_iter(self.sink_schema(&sink.as_written(), Part::Value, with)?);
+        let schemas =
+            Vec::from_iter(self.sink_schema(&sink.as_written(), Part::Value, with, None)?);
 
         let (options, widest) = if pipeline.has_no_input() {
             pipeline.source.topic.clone_from(&sink.topic);

@@ -9,6 +9,7 @@ use super::types::{
     self, args_of, boolean, call, cast, comparable, constant_text, is_untyped, numeric, predicate,
     scale, to_decimal, unsupported,
 };
+use crate::ast::Literal;
 use crate::error::Result;
 use crate::expr::postgres::{
     CHAR, CITEXT, ENUM, Function, INTERVAL, JSONB, LOCAL_TIMESTAMP, OPAQUE, QUOTIENT_PLACES, REAL,
@@ -241,6 +242,9 @@ fn is_in_array(value: &Expr, array: &Expr) -> Result<Expr> {
         && ([CHAR, CITEXT].contains(item) || value.ty == CITEXT)
     {
         return Ok(call(Function::InArray, Type::Boolean, searched_texts(value, array)?.into()));
+    } else if value.ty == ENUM && matches!(array.op, Op::Literal(Literal::String(_))) {
+        let labels = cast(array.clone(), &Type::array(ENUM))?;
+        return Ok(call(Function::InArray, Type::Boolean, vec![value.clone(), labels]));
     }
 
     let value = match value.ty {

@@ -122,6 +122,10 @@ fn in_zone(expr: &Expr, zone: Zone<'_>) -> Result<Expr> {
     })
 }
 
+pub(super) fn in_named_zone(expr: &Expr, name: &str) -> Result<Expr> {
+    in_zone(expr, Zone { name, covers_declared: false })
+}
+
 fn move_to_zone(relation: &mut Relation, exprs: Vec<&mut Expr>, zone: Zone<'_>) -> Result<()> {
     for expr in exprs.into_iter().chain(relation.exprs_mut()) {
         *expr = in_zone(expr, zone)?;
@@ -140,7 +144,7 @@ fn depends_on_declared(expr: &Expr) -> bool {
     with.is_err() && without.is_ok()
 }
 
-fn any_expr(relation: &Relation, exprs: &[Expr], test: &dyn Fn(&Expr) -> bool) -> bool {
+pub(super) fn any_expr(relation: &Relation, exprs: &[Expr], test: &dyn Fn(&Expr) -> bool) -> bool {
     let own = relation.exprs().into_iter().map(|(_, expr)| expr);
     exprs.iter().chain(own).any(test)
         || relation.inputs().into_iter().any(|input| any_expr(input, &[], test))

@@ -12,7 +12,9 @@ use crate::format::subject;
 use crate::planner::Planner;
 use crate::types::Type;
 
-const LOGICAL_TYPES: [(&str, Type); 6] = [
+const LOGICAL_TYPES: [(&str, Type); 7] = [
+    // A query of streams writes this for both kinds, beside one of the following names.
+    ("\"timestamp-micros", Type::Timestamp),
     ("io.debezium.time.ZonedTimestamp", TIMESTAMPTZ),
     ("io.debezium.time.Timestamp", LOCAL_TIMESTAMP),
     ("io.debezium.time.MicroTimestamp", LOCAL_TIMESTAMP),

@@ -177,7 +177,8 @@ impl RowKeys {
         // The two planners have times in different units, and a double has two zeros.
         let is_ambiguous =
             |it: &Value| matches!(it, Value::Time(_) | Value::Timestamp(_) | Value::Double(_));
-        let is_plain = |it: &Value| !is_ambiguous(it) && it.as_slice().is_none();
+        let is_plain =
+            |it: &Value| !is_ambiguous(it) && it.micros() == 0 && it.as_slice().is_none();
         if !keys.iter().flatten().all(is_plain) {
             return None;
         }

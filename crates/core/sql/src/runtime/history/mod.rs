@@ -26,7 +26,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use super::source::TopicFormat;
 use super::{Interrupter, Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
-use crate::dialect::Dialect;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all_or_fail};
@@ -179,15 +178,8 @@ impl History {
 
         let host = shared.host;
         let width = select.columns.len();
-        let mut compared = match select.dialect {
-            Dialect::Postgres => ComparedColumns::exact_times(&select.pipeline),
-            Dialect::Ksqldb => {
-                ComparedColumns::of(&select.pipeline, width..width + select.order.len())
-            }
-        };
-        if compared.is_strict && std::ptr::eq(select, shared.root) {
-            compared.note_returned(&select.pipeline, width);
-        }
+        let sorted = width..width + select.order.len();
+        let compared = ComparedColumns::of(&select.pipeline, sorted, select.dialect);
 
         let mut inputs = VecDeque::new();
         for ((pipeline, filter), subquery) in
@@ -200,15 +192,9 @@ impl History {
                 ),
                 None => {
                     let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
-                    let none = ComparedColumns::default();
-                    let is_exact = shared.root.inputs[shared.next_input].has_milliseconds;
                     Input::Topic(Box::new(TopicInput::new(
                         pipeline,
-                        TopicFormat::of_source(
-                            pipeline,
-                            if is_exact { &none } else { &compared },
-                            host,
-                        )?,
+                        TopicFormat::of_source(pipeline, compared.as_ref(), host)?,
                         (filter, None),
                         input_limit(select),
                         shared,

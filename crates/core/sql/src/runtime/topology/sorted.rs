@@ -167,6 +167,7 @@ struct Extremes {
     sorted: SortedStore,
     /// The position of each function's argument, and whether the function is MAX.
     arguments: Vec<(usize, bool)>,
+    has_standard_values: bool,
 }
 
 impl Extremes {
@@ -209,7 +210,12 @@ impl Processor<Row, RowChange> for Extremes {
             for (value, by) in values.into_iter().zip([-1, 1]).filter(|_| has_changed) {
                 let Some(value) = value.filter(|value| !value.is_null()) else { continue };
                 let mut key = sortable::key_buffer(&prefix);
-                sortable::write(value, Direction { descending, nulls_first: false }, &mut key);
+                let write = if self.has_standard_values {
+                    sortable::write_exactly
+                } else {
+                    sortable::write
+                };
+                write(value, Direction { descending, nulls_first: false }, &mut key);
                 if self.sorted.accepts(cx, &key) {
                     self.count(cx, &key, value, by)?;
                 }
@@ -280,8 +286,11 @@ impl Builder {
         }
 
         let changes = self.graph.changes(&regrouped);
-        let changes = self
-            .with_sorted_store(&changes, (name, false), |sorted| Extremes { sorted, arguments });
+        let changes = self.with_sorted_store(&changes, (name, false), |sorted| Extremes {
+            sorted,
+            arguments,
+            has_standard_values: aggregate.has_standard_values,
+        });
         self.graph.regrouped(&changes)
     }
 }

@@ -120,6 +120,43 @@ fn texts_and_enums_sort_as_in_postgresql() {
     assert_eq!(*world.registry.notices.lock().unwrap(), [""; 0]);
 }
 
+#[test]
+fn a_constant_that_is_no_label_is_refused_until_a_record_has_it() {
+    let world = filled(with_rules(rules("en-US")));
+    let queries = |condition: &str| {
+        let query = format!("SELECT id FROM t WHERE {condition}");
+        [
+            format!("({query})"),
+            format!("{query} EMIT CHANGES"),
+            format!("CREATE MATERIALIZED VIEW v AS {query}"),
+            query,
+        ]
+    };
+    let unknown =
+        ["e = 'top'", "'top' <> e", "e NOT IN ('low', 'top')", "e IS DISTINCT FROM 'top'"];
+
+    let of_views = ["e < 'top'", "e = ANY ('{low,top}')", "coalesce(e, 'top') = 'low'"];
+    let of_views = of_views.map(|condition| queries(condition)[0].clone());
+    for query in unknown.into_iter().flat_map(queries).chain(of_views) {
+        let refusal = world.plan(&query).expect_err(&query).message;
+        assert!(refusal.contains("'top' is not a label"), "{query}: {refusal}");
+    }
+    for query in ["e = 'mid, or so'", "e::text = 'top'", "s = 'top'"].into_iter().flat_map(queries)
+    {
+        world.plan(&query).expect(&query);
+    }
+    let listed = "(SELECT id FROM t WHERE e = ANY ('{high}') AND id < 3)";
+    assert_eq!(select(&world, listed, usize::MAX).unwrap(), [r#"{"ID":2}"#]);
+
+    let schema = r#"{"type":"record","name":"R","fields":[{"name":"e","type":{"type":"string",
+        "connect.name":"io.debezium.data.Enum","connect.parameters":{"allowed":"low,top,high"}}}]}"#;
+    let schema = headwater_schema::Schema::parse(headwater_schema::SchemaType::Avro, schema, &[]);
+    world.registry.add("t-value", None, &schema.unwrap()).unwrap();
+    for query in unknown.into_iter().flat_map(queries) {
+        world.plan(&query).expect(&query);
+    }
+}
+
 /// The views' planner is compared with the databases, and parentheses select it.
 #[test]
 fn the_queries_of_streams_have_the_same_order_or_are_refused() {

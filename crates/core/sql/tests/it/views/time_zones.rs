@@ -155,6 +155,37 @@ fn a_persistent_query_keeps_the_zone_on_which_it_depends() {
 }
 
 #[test]
+fn a_plain_view_reads_its_constants_in_the_zone_of_its_creation() {
+    let mut world = tables();
+    capture(&mut world, "A", "UTC");
+    let mut run_in = |zone: Option<&str>, statement: &str| {
+        world.properties =
+            zone.map(|it| (TIME_ZONE.to_owned(), it.to_owned())).into_iter().collect();
+        world.execute(statement).expect(statement);
+        world.properties.insert(TIME_ZONE.to_owned(), "America/Lima".to_owned());
+        ["is_late", "is_listed", "start::text", "day"].map(|column| value(&world, column, "p"))
+    };
+    let view = "CREATE OR REPLACE VIEW p AS SELECT t >= '2024-03-02' AS is_late, \
+                t = ANY ('{2024-03-02 05:00}') AS is_listed, '2024-03-02'::timestamptz AS start, \
+                t::date AS day FROM a";
+
+    // The date of an instant is that of the reader, as in PostgreSQL.
+    let of_tokyo = ["true", "true", "2024-03-01 10:00:00-05", "2024-03-01"];
+    assert_eq!(run_in(Some("Asia/Tokyo"), view), of_tokyo);
+    assert_eq!(run_in(None, view), of_tokyo);
+    assert_eq!(
+        run_in(Some("UTC"), view),
+        ["false", "false", "2024-03-01 19:00:00-05", "2024-03-01"]
+    );
+
+    run_in(
+        Some("Asia/Tokyo"),
+        "CREATE VIEW q AS SELECT is_late, t >= '2024-03-02' AS own FROM p, a",
+    );
+    assert_eq!(value(&world, "is_late::text || own", "q"), "falsetrue");
+}
+
+#[test]
 fn a_zone_that_is_not_certain_must_be_named() {
     let refusal = |world: &World, query| View::create(world, query).err().expect(query).message;
     let mut world = tables();

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use headwater_host::platform::definition::Export;
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{AllTables, ConnectorKind, Create, Literal, Subject, TableMapping};
+use headwater_sql::postgres::TIME_ZONE;
 use headwater_sql::{
     Catalog, Collection, CollectionKind, Column, ColumnRole, Dialect, Index, IndexColumn, KEYWORDS,
     PersistentQuery, PlainView, SinkGroup, SourceOrSink, SqlFunction, is_altered,
@@ -182,11 +183,17 @@ impl Script<'_> {
             let function = functions.iter().position(|it| is_ready(&it.inputs, &it.calls));
             let view = views.iter().position(|it| is_ready(&it.inputs, &it.calls));
 
-            self.statements.push(terminated(match (function, view) {
-                (Some(index), _) => &functions.remove(index).statement,
-                (_, Some(index)) => &views.remove(index).statement,
+            match (function, view) {
+                (Some(index), _) => {
+                    self.statements.push(terminated(&functions.remove(index).statement));
+                }
+                (_, Some(index)) => {
+                    let PlainView { statement, time_zone, .. } = views.remove(index);
+                    let zone = time_zone.iter().map(|zone| (TIME_ZONE.to_owned(), zone.clone()));
+                    self.add_with_properties(statement, &zone.collect());
+                }
                 _ => return,
-            }));
+            }
         }
     }
 
@@ -230,7 +237,7 @@ impl Script<'_> {
         }
     }
 
-    /// Adds a statement between SET and UNSET of the properties that it was run with.
+    /// Adds a statement with the properties that it was run with.
     fn add_query(&mut self, statement: &str, query: &PersistentQuery, needs_offset_reset: bool) {
         let mut own = query.properties.clone();
         own.retain(|name, value| {
@@ -248,7 +255,11 @@ impl Script<'_> {
         if needs_offset_reset {
             own.entry(OFFSET_RESET.to_owned()).or_insert_with(|| "latest".to_owned());
         }
+        self.add_with_properties(statement, &own);
+    }
 
+    /// Adds a statement between SET and UNSET.
+    fn add_with_properties(&mut self, statement: &str, own: &Properties) {
         let set =
             own.iter().map(|(name, value)| format!("SET {} = {}", string(name), string(value)));
         let unset = own.keys().map(|name| format!("UNSET {}", string(name)));
