@@ -10,6 +10,7 @@ pub(crate) mod builds;
 pub(crate) mod indexes;
 pub(crate) mod owners;
 pub(crate) mod transactions;
+pub(crate) mod unfinished;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -29,6 +30,7 @@ use crate::catalog::acknowledgement::Acknowledgement;
 use crate::catalog::builds::{BuildEnd, Builds};
 use crate::catalog::indexes::IndexRecord;
 use crate::catalog::owners::{Owner, OwnerUpdate, Owners};
+use crate::catalog::unfinished::{Progress, Unfinished};
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 
@@ -66,8 +68,8 @@ pub(crate) struct Entry {
     /// adopts a source or sink.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<Owner>,
-    /// Whether a [`BuildEnd`] will follow for each view or table that the command creates. Those of
-    /// earlier releases count as built.
+    /// Whether a [`BuildEnd`] will follow for each view or table that the command creates, and a
+    /// [`Progress`] for the backlog of another query. Those of earlier releases count as built.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub begins_builds: bool,
     /// Set if the command pauses a view's query only until this next query has overtaken it.
@@ -86,12 +88,21 @@ pub(crate) struct Entry {
     pub parts: Vec<Box<RawValue>>,
 }
 
+/// The query of streams that a command starts, if its inputs had records at its creation.
+fn with_backlog(command: &Command) -> Option<&PersistentQuery> {
+    command.query().filter(|query| {
+        let inputs = query.plan.sources().into_iter().filter_map(|it| query.topics.get(&it.topic));
+        !query.plan.is_view() && inputs.flat_map(|it| &it.end_offsets).any(|end| *end > 0)
+    })
+}
+
 impl Entry {
     /// The entry that appends `command` to `state`, without a user, statement or message.
     pub(crate) fn new(state: &State, command_id: String, command: &Command) -> Result<Entry> {
         // Every server has to replay the command, so it must be valid and readable.
         state.catalog.clone().apply(command)?;
-        let begins_builds = !builds::declared_by(&command.change).is_empty();
+        let begins_builds =
+            !builds::declared_by(&command.change).is_empty() || with_backlog(command).is_some();
         let command = serde_json::value::to_raw_value(command)
             .and_then(|json| serde_json::from_str::<Command>(json.get()).map(|_| json))
             .map_err(|error| {
@@ -160,6 +171,7 @@ pub(crate) struct State {
     /// The damage that users have accepted, by application.
     pub acknowledgements: BTreeMap<String, Acknowledgement>,
     pub builds: Builds,
+    pub unfinished: Unfinished,
     /// The latest status message of each command, by command id.
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
@@ -221,6 +233,9 @@ impl State {
                 let sequence = self.sequence();
                 return record.apply(&mut self.catalog, sequence);
             }
+            Err(_) if let Ok(progress) = serde_json::from_slice::<Progress>(value) => {
+                return self.unfinished.apply(progress);
+            }
             Err(error) => {
                 return tracing::warn!(
                     %error, "skipping a record of the SQL catalog that is not a command"
@@ -259,7 +274,13 @@ impl State {
         self.format_level = self.format_level.max(entry.stored_version());
         let Entry { sequence, user, .. } = entry;
         let ended = self.origins.extract_if(.., |id, _| self.catalog.query(id).is_none());
-        self.terminated.extend(ended.map(|(id, origin)| application(origin.sequence, &id)));
+        let ended = ended.map(|(id, origin)| application(origin.sequence, &id));
+        self.terminated.extend(ended.inspect(|it| self.unfinished.forget(it)));
+        if let Some(query) = with_backlog(command).filter(|_| entry.begins_builds)
+            && !self.origins.contains_key(&query.id)
+        {
+            self.unfinished.backlogs.insert(application(sequence, &query.id));
+        }
         for (id, origin) in &mut self.origins {
             let is_resumed = matches!(
                 &command.change,
@@ -380,6 +401,12 @@ impl CatalogLog {
         let key = format!("built-{}-{}", end.sequence, end.built);
         let value = serde_json::to_vec(end).expect("it has only string keys");
         self.log.write(LogEntry::put(key, value)).await?;
+        Ok(())
+    }
+
+    pub(crate) async fn note_progress(&self, progress: &Progress) -> Result<()> {
+        let value = serde_json::to_vec(progress).expect("it has only string keys");
+        self.log.write(LogEntry::put(progress.key(), value)).await?;
         Ok(())
     }
 

@@ -62,7 +62,11 @@ pub(super) async fn require_no_stop(
         }
 
         let QueryFacts { error, failed_record, .. } = of_instance(&call.server, state, query);
-        if let Some(error) = error.filter(|_| failed_record.is_some()) {
+        // The result of a closed window has no record, and neither has one that a broker refuses.
+        let instance = call.server.persistent.get(&state.application(&query.id));
+        let stays_stopped =
+            !query.plan.is_view() && instance.is_some_and(|it| it.is_error_permanent);
+        if let Some(error) = error.filter(|_| failed_record.is_some() || stays_stopped) {
             let message = format!(
                 "{} is incomplete, because a query that computes it has stopped. {} To read the rows \
                  so far, {SKIP_IN_SESSION}",

@@ -95,8 +95,9 @@ pub(crate) async fn await_build(call: &Call, table: &Collection, deadline: Insta
     }
 }
 
-/// Waits until the queries behind `input` have computed their backlog, or something upstream has
-/// stopped, which [`check_input`] then reports. Fails if `deadline` comes first.
+/// Waits until the queries behind `input` have computed their backlog and have passed a record at which
+/// they had stopped, or something upstream has stopped, which [`check_input`] then reports. Fails if
+/// `deadline` comes first.
 pub(crate) async fn await_backlog(
     call: &Call,
     state: &State,
@@ -122,20 +123,28 @@ pub(crate) async fn await_backlog(
     };
     let is_complete = tokio::select! {
         biased;
-        () = until_failed => true,
+        () = until_failed => return Ok(()),
         outcome = Box::pin(backlog::await_all(call, state, &queries, deadline)) => outcome?,
         stop = Box::pin(until_stopped(call, input, SELECT_GRACE)) => stop.map(|_| true)?,
         () = call.server.context.until_stopping() => return Err(Failure::unavailable("The server is stopping.")),
     };
 
-    if is_complete {
-        return Ok(());
-    }
-    let problem = format!(
-        "{} is still being built, so its rows would be incomplete: a query has not yet read the \
-         records that its input had when it was created.",
-        input.name
-    );
+    // A query can also have stopped on another server during the wait.
+    let (name, present) = (&input.name, current_state(call).await?);
+    let has_stop =
+        |it: &&&PersistentQuery| present.unfinished.stops.contains_key(&state.application(&it.id));
+    let problem = match queries.iter().find(has_stop) {
+        Some(query) if has_failed(query) => return Ok(()),
+        Some(_) => format!(
+            "{name} is incomplete, because a query that computes it has stopped, and has not passed \
+             that place since. See SHOW QUERIES."
+        ),
+        None if is_complete => return Ok(()),
+        None => format!(
+            "{name} is still being built, so its rows would be incomplete: a query has not yet \
+             computed the records that its input had when it was created."
+        ),
+    };
     if !host.skips_errors() {
         return Err(Failure::statement(format!(
             "{problem} To read the rows so far, {SKIP_IN_SESSION}"

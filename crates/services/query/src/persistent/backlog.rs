@@ -1,17 +1,16 @@
-//! Lets a SELECT wait until a new `CREATE … AS SELECT` has computed the records that its inputs had
-//! at its creation. Its result would otherwise look complete and empty.
+//! Lets a SELECT wait while the catalog has a query of streams as
+//! [unfinished](crate::catalog::unfinished). Its result would otherwise look complete.
 //!
-//! A server knows only from its own instance that a query has stopped at a record. So after
-//! that instance has been started, the first SELECT also lets it catch up, or reach the record again.
+//! After an instance has been started, the first SELECT also gives it some time for its present input.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::admin::IsolationLevel::ReadCommitted;
-use headwater_client::{PartitionIndex, TopicPartition};
 use headwater_sql::{Collection, PersistentQuery};
 use tokio::time::{Instant, timeout_at};
 
-use super::catch_up::{CatchUp, Ends, Goal, has_reached, pause};
+use super::catch_up::{CatchUp, Goal, has_reached, pause};
 use super::lineage::Lineage;
 use super::offsets::{CommittedOffsets, committed};
 use crate::catalog::State;
@@ -19,26 +18,12 @@ use crate::failure::Result;
 use crate::server::{Call, Server};
 use crate::topics::offsets::{ends, partitions};
 
-/// How long a query may then take to pass its present input through all its stages. One that needs
-/// longer has an ordinary lag, or holds records back for a window or a join.
+/// How long a query may take to pass its present input through all its stages. One that needs longer
+/// has an ordinary lag.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The offsets that the inputs of a query had reached at its creation, if they had records.
-fn backlog(query: &PersistentQuery) -> Ends {
-    let sources = query.plan.sources();
-    let topics =
-        query.topics.iter().filter(|it| sources.iter().any(|source| source.topic == *it.0));
-    let ends = topics.flat_map(|(topic, state)| {
-        let ends = (0..).zip(&state.end_offsets).filter(|(_, end)| **end > 0);
-        ends.map(|(index, end)| {
-            (TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) }, *end)
-        })
-    });
-    ends.collect()
-}
-
-/// The queries behind `input` that are not known to have computed their backlog, the upstream ones
-/// first. A view has its own record of that.
+/// The queries behind `input` for which a SELECT waits, the upstream ones first. A view has its build
+/// instead.
 pub(crate) fn unfinished<'a>(
     server: &Server,
     state: &'a State,
@@ -46,9 +31,11 @@ pub(crate) fn unfinished<'a>(
 ) -> Vec<&'a PersistentQuery> {
     let mut queries = Lineage::of(state, &input.topic).queries;
     queries.retain(|query| {
+        let application = state.application(&query.id);
         !query.plan.is_view()
             && query.is_active()
-            && !server.persistent.is_past_backlog(&state.application(&query.id))
+            && (state.unfinished.has(&application)
+                || !server.persistent.is_past_backlog(&application))
     });
     queries
 }
@@ -75,7 +62,7 @@ async fn await_progress(server: &Server, application: &str, query: &PersistentQu
     Ok(())
 }
 
-/// Waits for the result of [`unfinished`]. Returns false if one of them has not read its backlog by
+/// Waits for the result of [`unfinished`]. Returns false if one of them is still unfinished at
 /// `deadline`.
 pub(crate) async fn await_all(
     call: &Call,
@@ -85,18 +72,16 @@ pub(crate) async fn await_all(
 ) -> Result<bool> {
     let (server, authorization) = (&call.server, call.authorization.as_ref());
     let catch_up = CatchUp { server, authorization, goal: Goal::Build };
-    let began = Instant::now();
+    let mut states = server.catalog().await?.subscribe();
 
     for query in queries {
-        let (application, ends) = (state.application(&query.id), backlog(query));
-        while !ends.is_empty() && !has_reached(&committed(server, &application).await?, &ends) {
-            if Instant::now() >= deadline {
-                return Ok(false);
-            }
-            pause(began).await;
+        let application = state.application(&query.id);
+        let is_finished = |state: &Arc<State>| !state.unfinished.has(&application);
+        let finished = async { states.wait_for(is_finished).await.is_ok() };
+        if timeout_at(deadline, finished).await != Ok(true) {
+            return Ok(false);
         }
 
-        // The later stages have the backlog only after the first one has committed it.
         let present = async {
             await_progress(server, &application, query).await?;
             match server.persistent.get(&application).is_some_and(|it| it.has_started) {

@@ -16,6 +16,7 @@ mod indexes;
 mod launch;
 pub(crate) mod lineage;
 pub(crate) mod offsets;
+mod progress;
 pub(crate) mod replacement;
 mod session_timeout;
 pub(crate) mod views;
@@ -153,6 +154,10 @@ async fn supervise(
             it.is_error_permanent = error.is_permanent;
         });
         if error.is_permanent {
+            // A view that was complete can be read in its last state, and another one has its build.
+            if !query.plan.is_view() {
+                stop.run_until_cancelled(progress::store_stop(&server, &application)).await;
+            }
             stop.run_until_cancelled(add_expiry(&server, &application, &query)).await;
             return;
         }
@@ -241,6 +246,7 @@ async fn run(
         () = until_chain_changed => {}
         () = until_unconfirmed(server, query), if query.replacement.is_some() => {}
         never = keep_indexes => match never {},
+        never = Box::pin(progress::watch(server, application, query)) => match never {},
     }
 
     if let Err(error) = running.close().await {

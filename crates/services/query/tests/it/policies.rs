@@ -1,6 +1,7 @@
 //! Tests that a server without settings leaves nothing out of a result unless it is asked to.
 
-use headwater_client::Record;
+use headwater_client::{PartitionIndex, Record, TopicPartition};
+use headwater_serdes::block_on;
 use serde_json::json;
 
 use crate::support::*;
@@ -226,6 +227,31 @@ fn the_result_of_a_stopped_query_cannot_be_read_after_a_restart() {
     };
     eventually(is_refused, false);
     assert!(reply.contains("8888"), "{reply}");
+}
+
+#[test]
+fn a_stopped_query_that_does_not_reach_its_record_after_a_restart_cannot_be_read_either() {
+    let it = without_settings();
+    it.run("CREATE STREAM o AS SELECT 8 / n AS q FROM s;");
+    it.produce([1, 0, 2].map(|n| sale(json!(n))));
+    it.await_error("O", "begin to expire");
+
+    // Without its offsets the next instance cannot start, which is as slow as a query can be.
+    let group = it.query("O")["consumerGroupId"].as_str().unwrap().to_owned();
+    let Fixture { server, broker } = it;
+    drop(server);
+    eventually(|| block_on(admin(&broker).delete_group(&group)).is_ok(), true);
+    let server = Server::open(&options(&broker).set("headwater.sql.query.build.wait.ms", "300"));
+    for _ in 0..2 {
+        server.client().refused("SELECT * FROM o;", 40001, "has not passed that place");
+    }
+
+    let start = (TopicPartition { topic: "s".to_owned(), partition: PartitionIndex(0) }, 1.into());
+    block_on(admin(&broker).alter_group_offsets(&group, vec![start])).unwrap();
+    let it = Fixture { server, broker };
+    it.run("ALTER QUERY csas_o_0 SET 'ksql.errors.dead.letter.topic' = 'dead';");
+    let select = || it.server.client().post("/query-stream", "SELECT q FROM o;").text();
+    eventually(|| select().ends_with("[4]"), true);
 }
 
 #[test]
