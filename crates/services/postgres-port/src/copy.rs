@@ -110,7 +110,6 @@ impl CopyFormat {
             return write_row(row, columns, &vec![Format::Binary; columns.len()], zone, out);
         }
 
-        let mut text = Vec::new();
         for (index, (value, column)) in row.iter().zip(columns).enumerate() {
             out.extend((index > 0).then_some(self.delimiter));
             if value.is_null() {
@@ -118,12 +117,17 @@ impl CopyFormat {
                 continue;
             }
 
-            text.clear();
-            let (value, ty) = styled(value, column)?;
-            write_text(&value, ty, zone, &mut text)?;
+            let (start, (value, ty)) = (out.len(), styled(value, column)?);
+            write_text(&value, ty, zone, out)?;
+            // Most values stay as they are.
             match self.layout {
-                Layout::Csv => self.write_quoted(&text, columns.len() == 1, out),
-                _ => self.write_escaped(&text, out),
+                Layout::Csv if self.needs_quotes(&out[start..], columns.len() == 1) => {
+                    write_quoted(&out.split_off(start), out);
+                }
+                Layout::Text if self.needs_escapes(&out[start..]) => {
+                    self.write_escaped(&out.split_off(start), out);
+                }
+                _ => {}
             }
         }
         out.push(b'\n');
@@ -140,17 +144,23 @@ impl CopyFormat {
         }
     }
 
-    fn write_quoted(&self, text: &[u8], is_alone: bool, out: &mut Vec<u8>) {
-        // `\.` alone on a line would end the data.
-        let needs_quotes = text == self.null.as_bytes()
-            || is_alone && text == b"\\."
-            || text.iter().any(|byte| [self.delimiter, b'"', b'\n', b'\r'].contains(byte));
-
-        out.extend(needs_quotes.then_some(b'"'));
-        for &byte in text {
-            out.extend((byte == b'"').then_some(b'"'));
-            out.push(byte);
-        }
-        out.extend(needs_quotes.then_some(b'"'));
+    fn needs_escapes(&self, text: &[u8]) -> bool {
+        text.iter().any(|byte| matches!(byte, 8..=b'\r' | b'\\') || *byte == self.delimiter)
     }
+
+    fn needs_quotes(&self, text: &[u8], is_alone: bool) -> bool {
+        // `\.` alone on a line would end the data.
+        text == self.null.as_bytes()
+            || is_alone && text == b"\\."
+            || text.iter().any(|it| matches!(it, b'"' | b'\n' | b'\r') || *it == self.delimiter)
+    }
+}
+
+fn write_quoted(text: &[u8], out: &mut Vec<u8>) {
+    out.push(b'"');
+    for &byte in text {
+        out.extend((byte == b'"').then_some(b'"'));
+        out.push(byte);
+    }
+    out.push(b'"');
 }

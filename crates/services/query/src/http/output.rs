@@ -1,14 +1,14 @@
 //! Streams a query's HTTP response in the format of the requested endpoint, such as `/query` or
 //! `/query-stream`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
 use std::io::Write as _;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::future::BoxFuture;
 use headwater_sql::{Field, JsonStyle, ResultRow, write_json};
@@ -22,7 +22,7 @@ use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
 use crate::present::Presenter;
 use crate::transient::{Header, RowSink};
 
-/// The maximum number of response chunks queued for a client. The query pauses while the queue is
+/// The maximum number of response pieces queued for a client. The query pauses while the queue is
 /// full.
 const MAX_QUEUED: usize = 16;
 const PIECE_BYTES: usize = 32 << 10;
@@ -48,7 +48,17 @@ pub(super) enum Layout {
     Script,
 }
 
-struct BodyChunks(mpsc::Receiver<Vec<u8>>);
+/// A part of a response, and the positions at which it is split into chunks.
+struct Piece {
+    bytes: Vec<u8>,
+    chunk_ends: Vec<usize>,
+}
+
+struct BodyChunks {
+    pieces: mpsc::Receiver<Piece>,
+    /// The further chunks of the last piece.
+    chunks: VecDeque<Bytes>,
+}
 
 /// Appends a number to each name that an earlier column has. Clients make a JSON object or a map of
 /// a row, which would keep only one such column.
@@ -73,10 +83,19 @@ pub(super) fn with_unique_names(columns: &[Field]) -> Vec<Field> {
 }
 
 impl futures_core::Stream for BodyChunks {
-    type Item = Result<Vec<u8>, Infallible>;
+    type Item = Result<Bytes, Infallible>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.0.poll_recv(context).map(|piece| piece.map(Ok))
+        if self.chunks.is_empty()
+            && let Some(Piece { bytes, chunk_ends }) = ready!(self.pieces.poll_recv(context))
+        {
+            let (bytes, mut start) = (Bytes::from(bytes), 0);
+            for end in chunk_ends.into_iter().chain([bytes.len()]) {
+                self.chunks.extend((end > start).then(|| bytes.slice(start..end)));
+                start = end;
+            }
+        }
+        Poll::Ready(self.chunks.pop_front().map(Ok))
     }
 }
 
@@ -86,9 +105,11 @@ pub(super) struct Output {
     layout: Layout,
     /// Whether the client ignores the `tombstone` field of a row.
     pub(super) ignores_tombstone_field: bool,
-    sender: mpsc::Sender<Vec<u8>>,
+    sender: mpsc::Sender<Piece>,
     /// Response bytes that are not sent yet. The buffer never ends inside an item.
     buffer: Vec<u8>,
+    /// The positions in `buffer` after the rows that must be chunks of their own.
+    chunk_ends: Vec<usize>,
     columns: Vec<Field>,
     is_live: bool,
     has_items: bool,
@@ -118,6 +139,7 @@ impl Output {
             ignores_tombstone_field: false,
             sender,
             buffer: Vec::new(),
+            chunk_ends: Vec::new(),
             columns: Vec::new(),
             is_live: false,
             has_items: false,
@@ -126,7 +148,8 @@ impl Output {
             shown_warnings: Vec::new(),
             last_write: Instant::now(),
         };
-        (output, (headers, Body::from_stream(BodyChunks(receiver))).into_response())
+        let chunks = BodyChunks { pieces: receiver, chunks: VecDeque::new() };
+        (output, (headers, Body::from_stream(chunks)).into_response())
     }
 
     fn is_one_array(&self) -> bool {
@@ -162,7 +185,10 @@ impl Output {
     pub(super) async fn flush(&mut self) {
         if !self.buffer.is_empty() {
             let permit = self.sender.reserve().await;
-            let piece = std::mem::take(&mut self.buffer);
+            let piece = Piece {
+                bytes: std::mem::take(&mut self.buffer),
+                chunk_ends: std::mem::take(&mut self.chunk_ends),
+            };
             if let Ok(permit) = permit {
                 permit.send(piece);
             }
@@ -263,11 +289,11 @@ impl Output {
                 out.extend(after.bytes());
             });
 
-            // Flush each row of a `/query-stream` push query separately, because some clients treat
-            // each chunk as one row.
-            if self.buffer.len() >= PIECE_BYTES
-                || self.is_live && matches!(self.layout, Layout::Arrays { .. })
-            {
+            // Some clients take each chunk of a push query on `/query-stream` for one row.
+            if self.is_live && matches!(self.layout, Layout::Arrays { .. }) {
+                self.chunk_ends.push(self.buffer.len());
+            }
+            if self.buffer.len() >= PIECE_BYTES {
                 self.flush().await;
             }
         }

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::BytesMut;
 use headwater_postgres_port::{
     Column, Command, CopyFormat, Error, Format, Isolation, Query, Result, parameter, state,
     write_row,
 };
-use pgwire::messages::copy::{CopyData, CopyDone, CopyOutResponse};
+use pgwire::messages::copy::{CopyDone, CopyOutResponse};
 use pgwire::messages::data::DataRow;
 use pgwire::messages::extendedquery::PortalSuspended;
 use pgwire::messages::response::EmptyQueryResponse;
@@ -259,7 +259,8 @@ impl Session {
 
     fn send_copy_data(&mut self, data: &mut Vec<u8>) {
         if !data.is_empty() {
-            self.writer.send(&CopyData::new(Bytes::from(std::mem::take(data))));
+            self.writer.send_copy_data(data);
+            data.clear();
         }
     }
 

@@ -134,6 +134,17 @@ impl Writer {
         }
     }
 
+    /// Sends a CopyData, for which `pgwire` would need a buffer of its own for each row.
+    pub(super) fn send_copy_data(&mut self, data: &[u8]) {
+        let Ok(length) = i32::try_from(LENGTH_BYTES + data.len()) else {
+            self.is_broken = true;
+            return;
+        };
+        for part in [&b"d"[..], &length.to_be_bytes(), data] {
+            self.buffer.extend_from_slice(part);
+        }
+    }
+
     pub(super) fn error(&mut self, error: &Error) {
         self.send(&ErrorResponse::new(fields("ERROR", error.state, &error.message)));
     }
