@@ -2,7 +2,7 @@
 //! commands, the console and SQL use this, so that a manual write fits the topic's other records.
 //! It also finds the offsets that they need to read for a time range.
 //!
-//! **Invariants.** Everything is read with the caller's own clients, and nothing is stored or
+//! **Invariants.** Everything is read with the caller's own clients, and nothing is written or
 //! committed. Memory has a bound that does not depend on the size of the topic.
 //!
 //! **Out of scope:** writing, and the decision whether the caller may read the topic.

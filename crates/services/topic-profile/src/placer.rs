@@ -44,6 +44,8 @@ pub struct KeyPlacer {
     locations: Option<KeyLocations>,
     /// The partitions that have been searched, and whether to their ends.
     searched: BTreeMap<i32, bool>,
+    /// By partition, the offset at which a further search continues.
+    positions: BTreeMap<i32, i64>,
     time_left: Duration,
 }
 
@@ -62,8 +64,62 @@ impl KeyPlacer {
             locations: needs_search.then(|| KeyLocations::of_all_keys(sample.partition_count())),
             sample,
             searched: BTreeMap::new(),
+            positions: BTreeMap::new(),
             time_left: SEARCH_TIME,
         })
+    }
+
+    /// Takes over what an earlier placer of the same topic has found, so that a search reads only the
+    /// later records.
+    pub fn continue_from(&mut self, earlier: KeyPlacer) {
+        if self.locations.is_some()
+            && earlier.locations.is_some()
+            && self.sample.partition_count() == earlier.sample.partition_count()
+        {
+            (self.locations, self.positions) = (earlier.locations, earlier.positions);
+        }
+    }
+
+    /// The number of keys that it has in memory.
+    pub fn key_count(&self) -> usize {
+        self.sample.distinct_keys() + self.locations.as_ref().map_or(0, KeyLocations::key_count)
+    }
+
+    /// Whether the topic has more keys than a search can keep. [`place_keys`] has no such limit.
+    pub fn is_full(&self) -> bool {
+        self.locations.as_ref().is_some_and(|it| it.key_count() >= MAX_KEYS)
+    }
+
+    /// Notes a record with a value that the caller has written, so that no search needs to read it.
+    pub fn note_written(&mut self, key: &[u8], partition: i32, offset: i64) {
+        let position = self.positions.get_mut(&partition).filter(|it| **it == offset);
+        if let Some((position, locations)) = position.zip(self.locations.as_mut()) {
+            locations.add(key, partition, true);
+            *position += 1;
+        }
+    }
+
+    /// The candidate partitions of the keys that have not been read to their ends.
+    pub fn unsearched(&self, keys: &[Vec<u8>]) -> BTreeSet<i32> {
+        let of_key = |key: &Vec<u8>| self.locations.as_ref().map(|it| it.candidates(key));
+        let candidates = keys.iter().filter_map(of_key).flatten();
+        candidates.filter(|it| self.searched.get(it) != Some(&true)).collect()
+    }
+
+    /// Reads the [`Self::unsearched`] partitions. A failure leaves the search incomplete, which the
+    /// placements report.
+    pub async fn search_all(&mut self, consumer: &Consumer, keys: &[Vec<u8>], time: Duration) {
+        self.time_left = time;
+        _ = self.read(consumer, self.unsearched(keys)).await;
+    }
+
+    pub fn place_all(&self, keys: &[Vec<u8>]) -> PlacedKeys {
+        let (mut placed, count) = (PlacedKeys::default(), self.sample.partition_count());
+        for Placement { partition, doubt } in keys.iter().map(|key| self.place(key, count)) {
+            placed.partitions.push(partition);
+            placed.doubts.extend(doubt);
+        }
+        placed
     }
 
     pub fn sample(&self) -> &KeySample {
@@ -101,7 +157,14 @@ impl KeyPlacer {
         let described = consumer.partitions_for(&self.topic).await?.partitions;
         let online = described.iter().filter(|it| it.leader.is_some()).map(|it| it.index);
         let online = Vec::from_iter(online.filter(|index| partitions.contains(index)));
-        let ranges = whole_ranges(consumer, &self.topic, &online).await?;
+        let mut ranges = whole_ranges(consumer, &self.topic, &online).await?;
+        for (index, range) in &mut ranges {
+            let position = self.positions.entry(*index).or_default();
+            // A log that has become shorter is read again.
+            *position =
+                if *position > range.end { range.start } else { range.start.max(*position) };
+            range.start = *position;
+        }
 
         let mut reader = RangeReader::new(consumer, &self.topic, ranges)?;
         while locations.key_count() < MAX_KEYS && reader.advance_until(deadline).await? {
@@ -112,6 +175,7 @@ impl KeyPlacer {
             }
         }
 
+        self.positions.extend(online.iter().filter_map(|it| Some((*it, reader.position(*it)?))));
         self.searched.extend(online.into_iter().map(|index| (index, reader.has_read(index))));
         self.time_left = deadline.saturating_duration_since(Instant::now());
         Ok(())
@@ -151,16 +215,7 @@ pub async fn place_keys(
 
     if let Some(locations) = &mut placer.locations {
         *locations = KeyLocations::of_keys(count, keys);
-        let partitions = keys.iter().flat_map(|key| locations.candidates(key)).collect();
-        placer.time_left = search_time;
-        // A failure leaves the search incomplete, which the placements report.
-        _ = placer.read(consumer, partitions).await;
+        placer.search_all(consumer, keys, search_time).await;
     }
-
-    let mut placed = PlacedKeys::default();
-    for Placement { partition, doubt } in keys.iter().map(|key| placer.place(key, count)) {
-        placed.partitions.push(partition);
-        placed.doubts.extend(doubt);
-    }
-    Ok(placed)
+    Ok(placer.place_all(keys))
 }

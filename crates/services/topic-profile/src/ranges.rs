@@ -99,6 +99,12 @@ impl<'a> RangeReader<'a> {
         self.unfinished.keys().all(|name| name.partition.0 != index)
     }
 
+    /// The offset before which a partition has been read; `None` if its range is empty.
+    pub(crate) fn position(&self, index: i32) -> Option<i64> {
+        let unfinished = self.unfinished.iter().find(|(name, _)| name.partition.0 == index);
+        unfinished.map(|(_, position)| *position).or(self.ranges.get(&index).map(|it| it.end))
+    }
+
     /// The records that the last [`Self::advance`] has read. There may be none.
     pub fn records(&self) -> impl Iterator<Item = ConsumedRecord<'_>> {
         self.batch.records().filter(|it| self.ranges[&it.partition].contains(&it.offset()))

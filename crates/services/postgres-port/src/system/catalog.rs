@@ -67,6 +67,11 @@ pub trait Database {
     /// Is called only if a query needs the columns, because a topic's come from its records.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>>;
 
+    /// The [`Self::columns`] of each relation, for an implementation that can overlap its work.
+    fn columns_of_all(&self, relations: &[&Relation]) -> Result<Vec<Vec<Column>>> {
+        relations.iter().map(|relation| self.columns(relation)).collect()
+    }
+
     /// The statement that has created a view, if the user may see it.
     fn definition(&self, relation: &Relation) -> Result<Option<String>>;
 
@@ -293,6 +298,21 @@ impl<'a> Catalog<'a> {
             let Relation { schema: own, name: own_name, .. } = &class.relation;
             own_name == name && schema.map_or(class.relation.is_visible, |schema| schema == own)
         }))
+    }
+
+    /// Looks up the [`Self::columns`] of several relations together.
+    pub fn describe_all(&self, classes: &[&Class]) -> Result<()> {
+        let is_unknown = |it: &&&Class| {
+            it.table.is_none() && it.index_of.is_none() && it.columns.get().is_none()
+        };
+        let unknown = Vec::from_iter(classes.iter().filter(is_unknown));
+        let relations = Vec::from_iter(unknown.iter().map(|class| &class.relation));
+        for (class, columns) in
+            unknown.iter().zip(self.session.database.columns_of_all(&relations)?)
+        {
+            class.columns.get_or_init(|| columns);
+        }
+        Ok(())
     }
 
     pub fn columns<'c>(&self, class: &'c Class) -> Result<&'c [Column]> {

@@ -203,8 +203,14 @@ impl Catalog<'_> {
         table: &Table,
         classes: impl IntoIterator<Item = &'c Class>,
     ) -> Result<Vec<Row>> {
-        let mut rows = Vec::new();
-        for class in classes {
+        /// The relations that are described at once. A statement can end between two such parts.
+        const DESCRIBED_AT_ONCE: usize = 128;
+
+        let (classes, mut rows) = (Vec::from_iter(classes), Vec::new());
+        for (index, &class) in classes.iter().enumerate() {
+            if index % DESCRIBED_AT_ONCE == 0 {
+                self.describe_all(&classes[index..classes.len().min(index + DESCRIBED_AT_ONCE)])?;
+            }
             if class.index_of.is_some() && table.name == "columns" {
                 continue;
             }

@@ -8,7 +8,7 @@
 //! | `transaction.rs`, `definitions.rs` | transaction blocks and savepoints, and the definitions that wait for COMMIT |
 //! | `portals.rs` | prepared statements and cursors, within their limits |
 //! | `queries.rs`, `rows.rs` | start a query, and buffer its rows |
-//! | `relations.rs` | what the system catalogs show a user |
+//! | `relations.rs`, `topic_columns.rs` | what the system catalogs show a user |
 //! | `activity.rs` | what each session is doing |
 //! | `startup.rs`, `wire.rs` | TLS and authentication; frames |
 //! | `socket.rs` | the socket, and the thread of a session |
@@ -27,6 +27,7 @@ mod rows;
 mod socket;
 mod startup;
 mod subscribe;
+mod topic_columns;
 mod transaction;
 mod wire;
 

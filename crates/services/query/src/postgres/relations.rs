@@ -14,12 +14,13 @@ use headwater_sql::{
 use tokio::runtime::Handle;
 
 use super::activity::Activities;
+use super::topic_columns;
 use crate::catalog::State;
 use crate::catalog::owners::grants::{MAX_AGE, includes};
 use crate::failure::{Failure, POSITION_LOST, SNAPSHOT_LOST, TOO_MANY_REQUESTS};
 use crate::server::Call;
 use crate::server::access::resource_of;
-use crate::statements::{Session, describe, visible_statement};
+use crate::statements::{Session, visible_statement};
 use crate::topics::sizes;
 
 /// Converts a failure of a statement that has been parsed.
@@ -153,6 +154,21 @@ impl<'a> Relations<'a> {
         let catalog = self.catalog()?;
         Ok(self.key(relation)?.and_then(|key| catalog.collection(key)))
     }
+
+    fn declared_columns(&self, relation: &Relation) -> Result<Vec<Column>> {
+        let (state, name) = (&self.listing()?.state, [&*relation.schema, &*relation.name]);
+        let columns = wait_for(topic_columns::of_select(self.call, self.session, state, name))?;
+        let mut columns = columns.unwrap_or_default();
+
+        if let Some(source) = self.collection(relation)? {
+            for (key, _) in source.declarations().filter(|(_, it)| it.is_not_null) {
+                let name = source.spellings.of(key);
+                let column = columns.iter_mut().find(|column| column.name == name);
+                column.into_iter().for_each(|column| column.is_not_null = true);
+            }
+        }
+        Ok(columns)
+    }
 }
 
 impl Database for Relations<'_> {
@@ -211,33 +227,26 @@ impl Database for Relations<'_> {
 
     /// The columns of `SELECT *`. A relation that the dialect cannot read in full has none.
     fn columns(&self, relation: &Relation) -> Result<Vec<Column>> {
-        // A topic's columns are inferred from its records.
-        if self.key(relation)?.is_none() && !self.may_read(relation)? {
-            return Ok(Vec::new());
+        Ok(self.columns_of_all(&[relation])?.remove(0))
+    }
+
+    fn columns_of_all(&self, relations: &[&Relation]) -> Result<Vec<Vec<Column>>> {
+        let mut topics = Vec::new();
+        for relation in relations {
+            topics.extend(self.key(relation)?.is_none().then_some(relation.name.as_str()));
+        }
+        let mut inferred = BTreeMap::new();
+        if !topics.is_empty() {
+            let state = &self.listing()?.state;
+            let found = topic_columns::of_topics(self.call, self.session, state, &topics);
+            inferred = found.map_err(error_of)?;
         }
 
-        let state = &self.listing()?.state;
-        let [schema, name] = [&relation.schema, &relation.name].map(|it| it.replace('"', "\"\""));
-        let text = format!("SELECT * FROM \"{schema}\".\"{name}\"");
-        let described = Handle::current().block_on(async {
-            let statement = headwater_sql::postgres::parse(&text, &state.catalog, &[])?;
-            describe::select(self.call, self.session, state, &statement).await
-        });
-        match described {
-            Ok(description) => {
-                let mut columns = Column::of_all(&description.columns, &description.declared_types);
-                if let Some(source) = self.collection(relation)? {
-                    for (key, _) in source.declarations().filter(|(_, it)| it.is_not_null) {
-                        let name = source.spellings.of(key);
-                        let column = columns.iter_mut().find(|column| column.name == name);
-                        column.into_iter().for_each(|column| column.is_not_null = true);
-                    }
-                }
-                Ok(columns)
-            }
-            Err(failure) if failure.status().is_server_error() => Err(error_of(failure)),
-            Err(_) => Ok(Vec::new()),
-        }
+        let columns = |relation: &&Relation| match self.key(relation)? {
+            Some(_) => self.declared_columns(relation),
+            None => Ok(inferred.remove(&relation.name).unwrap_or_default()),
+        };
+        relations.iter().map(columns).collect()
     }
 
     fn definition(&self, relation: &Relation) -> Result<Option<String>> {

@@ -5,8 +5,10 @@ mod contact;
 pub(crate) mod copies;
 mod instances;
 pub(crate) mod peers;
+pub(crate) mod placers;
 pub(crate) mod recent;
 pub(crate) mod snapshots;
+pub(crate) mod topic_ends;
 pub(crate) mod transient_queries;
 
 use std::any::Any;
@@ -36,6 +38,7 @@ use crate::failure::{Failure, Result};
 use contact::Contact;
 use copies::Copies;
 use instances::Instances;
+use placers::Placers;
 use recent::RecentChecks;
 use snapshots::Leases;
 use transient_queries::TransientQueries;
@@ -70,6 +73,7 @@ pub(crate) struct Server {
     pub transient: TransientQueries,
     /// By topic, the estimated rows of a large table, with the time of that estimate.
     pub row_estimates: Mutex<BTreeMap<String, (Instant, i64)>>,
+    pub placers: Placers,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
     pub leases: Leases,
@@ -79,6 +83,8 @@ pub(crate) struct Server {
     pub health: OnceLock<Box<dyn Any + Send + Sync>>,
     /// The same for `subscriptions`.
     pub subscriptions: OnceLock<Box<dyn Any + Send + Sync>>,
+    /// The same for the columns that `postgres` has inferred for topics.
+    pub topic_columns: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
 /// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
@@ -113,6 +119,7 @@ impl Server {
             unwritten_tables: Mutex::default(),
             transient: TransientQueries::new(context.settings()),
             row_estimates: Mutex::default(),
+            placers: Placers::default(),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             leases: Leases::default(),
@@ -120,6 +127,7 @@ impl Server {
             contact: Contact::default(),
             health: OnceLock::new(),
             subscriptions: OnceLock::new(),
+            topic_columns: OnceLock::new(),
             service_id,
             context,
         });

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_client::Record;
+use headwater_client::{Record, RecordMetadata};
 use headwater_host::AclOperation;
 use headwater_sql::{
-    Collection, CollectionKind, ColumnRole, Field, Insert, RecordWriter, Type, Value, read_json,
+    Collection, CollectionKind, ColumnRole, Dialect, Field, Insert, RecordWriter, Type, Value,
+    read_json,
 };
 use headwater_topic_profile::Doubt;
 use serde_json::value::RawValue;
@@ -15,6 +16,7 @@ use tokio::task::block_in_place;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::ksql::InsertAck;
+use crate::properties;
 use crate::server::Call;
 use crate::topics::keys;
 
@@ -56,6 +58,31 @@ async fn place(call: &Call, source: &Collection, records: &mut [Record]) -> BTre
     placed.doubts
 }
 
+/// Waits for the records of one statement, which have these keys, and tells the topic's placer where
+/// they are.
+async fn delivered(
+    call: &Call,
+    source: &Collection,
+    keys: &[Option<Vec<u8>>],
+    deliveries: Vec<impl Future<Output = headwater_client::Result<RecordMetadata>>>,
+) -> Vec<headwater_client::Result<RecordMetadata>> {
+    let mut outcomes = Vec::new();
+    for delivery in deliveries {
+        outcomes.push(delivery.await);
+    }
+
+    let written = keys.iter().zip(&outcomes).filter_map(|(key, outcome)| {
+        outcome.as_ref().ok().map(|it| (key.as_deref(), it.partition, it.offset))
+    });
+    call.server.placers.note_written(&source.topic, written);
+    outcomes
+}
+
+/// The keys of the records that have a value too.
+fn live_keys(records: &[Record]) -> Vec<Option<Vec<u8>>> {
+    records.iter().map(|it| it.key.clone().filter(|_| it.value.is_some())).collect()
+}
+
 /// Writes nothing unless every row is valid. The rows are no transaction.
 pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -> Result<()> {
     let Insert { source, rows } = &insert;
@@ -68,6 +95,7 @@ pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -
     }
 
     let (producer, mut deliveries) = (call.producer().await?, Vec::new());
+    let keys = live_keys(&records);
     for record in records {
         deliveries.push(producer.enqueue(record).await);
         if deliveries.last().is_some_and(std::result::Result::is_err) {
@@ -76,8 +104,9 @@ pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -
     }
 
     let (mut written, mut first_error) = (0, None);
-    for delivery in deliveries {
-        match async { delivery?.await }.await {
+    let deliveries = deliveries.into_iter().map(|delivery| async { delivery?.await }).collect();
+    for outcome in delivered(call, source, &keys, deliveries).await {
+        match outcome {
             Ok(_) => written += 1,
             Err(error) => _ = first_error.get_or_insert(error),
         }
@@ -116,8 +145,10 @@ pub(crate) async fn objects(
 
     let mut records = Vec::new();
     let mut refusal = None;
+    let dialect = properties::dialect(call.server.context.settings(), &Default::default());
     let convert = |object: &RawValue| {
         let row = read_json(object.get(), &ty).map_err(headwater_sql::Error::from)?;
+        let row = if dialect == Some(Dialect::Ksqldb) { row.without_microseconds() } else { row };
         let row = row.as_slice().ok_or_else(|| Failure::statement("A row is a JSON object."))?;
         match source.columns.iter().zip(row).find(|(column, value)| {
             matches!(column.role, ColumnRole::Headers | ColumnRole::Header(_)) && !value.is_null()
@@ -149,7 +180,7 @@ pub(crate) async fn objects(
         );
     }
 
-    let mut deliveries = Vec::new();
+    let (keys, mut deliveries) = (live_keys(&records), Vec::new());
     for record in records {
         deliveries.push(producer.enqueue(record).await?);
     }
@@ -162,8 +193,8 @@ pub(crate) async fn objects(
     };
     let ok = |seq| InsertAck { error_code: None, message: None, seq, status: "ok" };
     let mut acks = Vec::new();
-    for (seq, delivery) in deliveries.into_iter().enumerate() {
-        acks.push(delivery.await.map_or_else(|cause| error(seq, cause.into()), |_| ok(seq)));
+    for (seq, outcome) in delivered(call, source, &keys, deliveries).await.into_iter().enumerate() {
+        acks.push(outcome.map_or_else(|cause| error(seq, cause.into()), |_| ok(seq)));
     }
     acks.extend(refusal.map(|failure| error(acks.len(), failure)));
 

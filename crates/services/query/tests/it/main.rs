@@ -24,6 +24,7 @@ mod registry;
 mod replacements;
 mod rest;
 mod retention;
+mod samples;
 mod scans;
 mod security;
 mod sharing;
