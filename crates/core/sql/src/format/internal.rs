@@ -231,5 +231,10 @@ mod tests {
             (written, read_row(&bytes).map_err(|error| error.to_string())),
             (bytes.to_vec(), Ok(row))
         );
+
+        let fine = vec![Value::FineTime(2, 1), Value::FineTimestamp(3, 999)];
+        let (bytes, mut written) = ([4, 15, 4, 0, 1, 16, 6, 3, 231], Vec::new());
+        write_list(&fine, &mut written);
+        assert_eq!((written, read_row(&bytes).ok()), (bytes.to_vec(), Some(fine)));
     }
 }

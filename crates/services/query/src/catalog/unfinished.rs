@@ -61,3 +61,28 @@ impl Unfinished {
         self.stops.remove(application);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::catalog::State;
+
+    #[test]
+    fn a_stored_stop_ends_only_with_its_own_record() {
+        let stop = |kind: &str, offset: i64| {
+            let record = format!(r#"{{"topic":"s","partition":0,"offset":"{offset}"}}"#);
+            format!(r#"{{"{kind}":{{"application":"1-Q","record":{record}}}}}"#)
+        };
+        let mut state = State::default();
+        state.unfinished.backlogs.insert("1-Q".to_owned());
+
+        for (record, is_unfinished) in [
+            (r#"{"passedBacklog":"1-Q"}"#.to_owned(), false),
+            (stop("stopped", 7), true),
+            (stop("passedStop", 3), true),
+            (stop("passedStop", 7), false),
+        ] {
+            state.apply(record.as_bytes());
+            assert_eq!(state.unfinished.has("1-Q"), is_unfinished, "{record}");
+        }
+    }
+}
