@@ -165,10 +165,16 @@ pub(super) const ROWS: &[Row] = &[
     },
     // The positions of records are sorted on disk.
     Row { folder: "crates/core/table-repair", ours: &[], others: &["serde"] },
+    // Only Arrow's buffers and bitmaps: its kernels have other rules than PostgreSQL.
+    Row {
+        folder: "crates/core/columns",
+        ours: &[],
+        others: &["arrow-buffer", "hashbrown", "memchr", "rustc-hash"],
+    },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["java", "java-regex", "csv", "records", "schema", "topology"],
+        ours: &["java", "java-regex", "csv", "records", "schema", "topology", "columns"],
         others: &[
             "base64",
             "bigdecimal",

@@ -154,6 +154,30 @@ impl Decimal {
         }
     }
 
+    /// The number `digits` with `places` after the point, and then zeros up to `scale`.
+    #[inline]
+    pub(crate) fn from_digits(digits: i128, places: u8, scale: u16) -> Decimal {
+        let (exact, scale) = (Exact { unscaled: digits, scale: places.into() }, scale.into());
+        match exact.widened(scale) {
+            Some(unscaled) => Exact { unscaled, scale }.into(),
+            None => BigDecimal::new(digits.into(), places.into()).with_scale(scale).into(),
+        }
+    }
+
+    /// The arguments of [`Decimal::from_digits`], if the digits fit into 64 bits.
+    #[inline]
+    pub(crate) fn to_slot(&self) -> Option<(i64, u8, u16)> {
+        const MAX_PLAIN_SCALE: i16 = 18;
+        if let Digits::Small { unscaled, scale: scale @ 0..=MAX_PLAIN_SCALE } = self.0 {
+            return Some((unscaled, scale as u8, scale as u16));
+        }
+
+        let (unscaled, scale) = self.normalized()?;
+        let places = scale.max(0);
+        let digits = Exact { unscaled: unscaled.into(), scale }.widened(places)?;
+        Some((digits.try_into().ok()?, places.try_into().ok()?, self.scale().try_into().ok()?))
+    }
+
     /// The number for all other operations.
     pub fn big(&self) -> Cow<'_, BigDecimal> {
         match &self.0 {

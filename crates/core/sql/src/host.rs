@@ -4,6 +4,7 @@ use std::io;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+pub use headwater_columns::SpillFile;
 use headwater_schema::{Schema, SchemaId};
 use headwater_topology::{Cause, RawRecord, UnusableRecord};
 
@@ -109,7 +110,7 @@ pub trait Host: Send + Sync {
         false
     }
 
-    /// Creates temporary storage for a table that does not fit into the memory of a history query.
+    /// Creates temporary storage for the rows that do not fit into the memory of a history query.
     fn spill_file(&self) -> io::Result<Box<dyn SpillFile>> {
         Err(io::ErrorKind::Unsupported.into())
     }
@@ -142,14 +143,6 @@ pub trait Host: Send + Sync {
     fn warns_of_nonstandard_results(&self) -> bool {
         false
     }
-}
-
-/// Temporary storage, which is deleted when it is dropped.
-pub trait SpillFile: Send {
-    fn append(&mut self, bytes: &[u8]) -> io::Result<()>;
-
-    /// Fills `buffer` from the spill file, starting at byte `position`.
-    fn read_at(&self, position: u64, buffer: &mut [u8]) -> io::Result<()>;
 }
 
 /// An entry of the processing log. It does not contain the record, though the message may quote a

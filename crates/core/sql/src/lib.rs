@@ -27,6 +27,7 @@ mod cautions;
 mod chain;
 mod collation;
 mod collection;
+mod datums;
 mod decimal;
 mod declaration;
 mod dialect;
@@ -101,7 +102,8 @@ pub use runtime::{
     RangeCutoff, ResultRow, Run, TableStore, ViewFailures, WriteLimits,
 };
 pub use runtime::{
-    ColumnEncoder, CopiedIndexKeys, CopiedRow, RowKeys, UsedColumns, copied_record, write_copied,
+    ColumnEncoder, CopiedColumns, CopiedIndexKeys, CopiedRows, RowKeys, UsedColumns, copied_record,
+    write_copied,
 };
 pub use runtime::{RowInput, RowQuery, RowReader};
 pub use types::{Field, PostgresType, Type};

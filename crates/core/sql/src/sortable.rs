@@ -85,6 +85,23 @@ pub(crate) fn write(value: &Value, direction: Direction, out: &mut Vec<u8>) {
     }
 }
 
+/// Appends bytes that sort as [`Value`] does, which has NULL first, also inside a value. No state
+/// store has them.
+pub(crate) fn write_with_nulls_first(value: &Value, out: &mut Vec<u8>) {
+    let items: &mut dyn Iterator<Item = &Value> = match value {
+        Value::Null => return out.push(0),
+        Value::Array(items) | Value::Struct(items) => &mut items.iter(),
+        Value::Map(entries) => &mut entries.iter().flat_map(|(key, value)| [key, value]),
+        _ => return write(value, ASCENDING, out),
+    };
+
+    for item in items {
+        out.push(2);
+        write_with_nulls_first(item, out);
+    }
+    out.push(1);
+}
+
 /// Appends a STRING in ascending order.
 pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
     out.push(NOT_NULL);

@@ -18,7 +18,7 @@ pub(crate) const ROWS: &[Definition] = &[
     int("max.subscriptions", is("512")).at_least(0.0).doc("The most subscriptions at a time on one server. Each over HTTP also counts against headwater.services.max.connections."),
     int("max.history.queries", is("4")).at_least(1.0).doc("The most queries that scan topics at a time on one server."),
     long("query.max.bytes", is("268435456")).at_least(1.0).doc("The memory for the state and the sorted rows of one push or history query."),
-    long("query.max.spill.bytes", is("4294967296")).at_least(0.0).doc("The temporary disk space for a table that does not fit into the memory of a push or history query."),
+    long("query.max.spill.bytes", is("4294967296")).at_least(0.0).doc("The temporary disk space for each table, and for the joins, groups and sorts, that do not fit into the memory of a push or history query."),
     long("query.copies.max.bytes", is("17179869184")).at_least(0.0).doc("The disk space for the local copies of a source's tables and views. With 0 there are none, and a SELECT reads each relation at a state of its own."),
     long("query.disk.reserve.bytes", NULL).at_least(0.0).doc("The space that copies and temporary files leave free on their file system. By default 1 GiB, or a tenth of a small file system."),
     long("query.state.wait.ms", is("10000")).at_least(0.0).doc("How long a SELECT waits for a state that all its relations of one source have."),

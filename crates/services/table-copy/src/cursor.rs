@@ -95,6 +95,12 @@ impl Cursors {
         self.sorted.last_mut()
     }
 
+    /// The current cursor, and the key that is next among the others.
+    pub fn with_next_key(&self) -> Option<(&Cursor, Option<&[u8]>)> {
+        let (current, others) = self.sorted.split_last()?;
+        Some((current, others.last().map(|next| next.entry().key)))
+    }
+
     #[inline]
     pub fn step(&mut self) -> Result<()> {
         let Some(cursor) = self.sorted.last_mut() else { return Ok(()) };

@@ -8,8 +8,6 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use bytes::Bytes;
-
 use crate::cursor::Cursors;
 use crate::run::{Changes, Run, RunWriter};
 use crate::space::{DataFile, Span};
@@ -18,6 +16,8 @@ use crate::{Error, Result, lock};
 /// The entries of an index that are sorted in memory at a time.
 const SORT_BYTES: usize = 16 << 20;
 const MAX_COLUMNS: usize = 1_024;
+/// A smaller run in memory is soon replaced, and is not worth a file for its columns.
+const MIN_COLUMN_RUN_BYTES: u64 = 64 << 10;
 
 type KeyError = Box<dyn std::error::Error + Send + Sync>;
 type KeyFunction = dyn Fn(&[u8]) -> std::result::Result<Vec<u8>, KeyError> + Send + Sync;
@@ -39,7 +39,7 @@ type IndexRun = Arc<Mutex<Option<Arc<Run>>>>;
 #[derive(Default)]
 struct Columns {
     file: Option<Arc<DataFile>>,
-    /// The chunk of each block.
+    /// The chunk of each segment.
     chunks: BTreeMap<ColumnId, Vec<Option<Span>>>,
 }
 
@@ -117,20 +117,24 @@ impl Part {
         writer.finish().map(Arc::new)
     }
 
-    pub fn column(&self, id: ColumnId, block: usize) -> Result<Option<Bytes>> {
+    pub fn keeps_columns(&self) -> bool {
+        self.run.file().is_some() || self.run.byte_size() >= MIN_COLUMN_RUN_BYTES
+    }
+
+    pub fn column(&self, id: ColumnId, segment: usize) -> Result<Option<Vec<u8>>> {
         let columns = lock(&self.columns);
-        let found = columns.file.clone().zip(columns.chunks.get(&id).and_then(|it| it[block]));
+        let found = columns.file.clone().zip(columns.chunks.get(&id).and_then(|it| it[segment]));
         drop(columns);
-        found.map(|(file, span)| file.read(span)).transpose()
+        found.map(|(file, span)| file.read(span).map(Vec::from)).transpose()
     }
 
     /// Columns only save time, so they take none of the last quarter of the space.
-    pub fn keep_column(&self, id: ColumnId, block: usize, chunk: &[u8]) -> Result<()> {
+    pub fn keep_column(&self, id: ColumnId, segment: usize, chunk: &[u8]) -> Result<()> {
         let space = &self.run.home.space;
         let Columns { file, chunks } = &mut *lock(&self.columns);
-        if self.run.file().is_none()
+        if !self.keeps_columns()
             || space.disk_bytes() > space.limits.max_disk_bytes / 4 * 3
-            || chunks.get(&id).map_or(chunks.len() >= MAX_COLUMNS, |it| it[block].is_some())
+            || chunks.get(&id).map_or(chunks.len() >= MAX_COLUMNS, |it| it[segment].is_some())
         {
             return Ok(());
         }
@@ -140,7 +144,8 @@ impl Part {
             none => none.insert(Arc::new(DataFile::temporary(&self.run.home)?)),
         };
         let span = file.append(chunk)?;
-        chunks.entry(id).or_insert_with(|| vec![None; self.run.block_count()])[block] = Some(span);
+        chunks.entry(id).or_insert_with(|| vec![None; self.run.segment_count()])[segment] =
+            Some(span);
         Ok(())
     }
 }

@@ -9,7 +9,8 @@
 //! | `timeline.rs` | the recent cuts of a source and its views, which give the offsets of one state |
 //! | `copy.rs` | the writer: appends changes, and plans merges |
 //! | `manifest.rs` | what a copy needs to continue after a restart |
-//! | `snapshot.rs` | the rows as of one offset: lookups, scans and ranges of an index |
+//! | `snapshot.rs` | the rows as of one offset: lookups and ranges of an index |
+//! | `scan.rs` | all those rows, as ranges of the segments that keep columns |
 //! | `diff.rs` | the rows in which two states differ, and the digest of a state |
 //! | `gaps.rs` | the offsets at which compaction may have spoiled a state |
 //! | `derived.rs` | the indexes and columns of a run, which are computed at their first use |
@@ -32,6 +33,7 @@ mod gaps;
 mod manifest;
 mod page;
 mod run;
+mod scan;
 mod snapshot;
 mod space;
 mod timeline;
@@ -41,9 +43,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 pub use copy::{Merge, Merged, TableCopy};
 pub use derived::{ColumnId, Index};
 pub use diff::{Diff, RowChange};
-pub use page::Page;
 pub use run::Changes;
-pub use snapshot::{Batch, Block, IndexEntry, IndexRange, Scan, Snapshot, Unreadable, Version};
+pub use scan::{Batch, Records, Scan, Segment};
+pub use snapshot::{IndexEntry, IndexRange, Snapshot, Unreadable, Version};
 pub use space::{Limits, Space};
 pub use timeline::{Absence, Relation, State, Timeline};
 

@@ -64,6 +64,11 @@ impl PageBuilder {
         self.ends.push(u32::try_from(self.bytes.len()).expect("a page is far smaller than 4 GiB"));
     }
 
+    pub fn last(&self) -> Option<&[u8]> {
+        let (_, earlier) = self.ends.split_last()?;
+        Some(&self.bytes[earlier.last().map_or(0, |end| *end as usize)..])
+    }
+
     pub fn is_empty(&self) -> bool {
         self.ends.is_empty()
     }

@@ -2,7 +2,9 @@
 //!
 //! A block has a page of keys and a page of records, so that a reader of columns needs no records.
 //! An item of the first is a key and 8 bytes: twice the offset, plus 1 for a deletion. The run ends
-//! with a directory, which has the first key and the two spans of each block.
+//! with a directory, whose item for a block has its two spans, the number of the versions before it
+//! (8 bytes), its newest offset (8), and its first key. That offset is the highest possible one if
+//! the block has a deletion, or two versions of one key.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -16,9 +18,14 @@ use crate::page::{Page, PageBuilder};
 use crate::space::{DataFile, Home, Span};
 use crate::{Error, Result};
 
-/// A lookup reads one block, and a scan of columns one chunk for each block and column.
+/// A lookup reads one block.
 const BLOCK_BYTES: usize = 32 << 10;
+/// The blocks that begin within this many bytes are a segment. A scan of columns reads one chunk for
+/// each segment and column.
+const SEGMENT_BYTES: u64 = 2 << 20;
 const SPAN_BYTES: usize = 16;
+/// The size of a directory's item before its key.
+const HEADER_BYTES: usize = 2 * SPAN_BYTES + 16;
 
 /// A version of a row, without its record.
 #[derive(Clone, Copy)]
@@ -96,12 +103,33 @@ impl Run {
 
     /// The number of blocks whose first key is below `key`.
     pub fn blocks_before(&self, key: &[u8]) -> usize {
-        self.directory.partition_point(|item| &item[2 * SPAN_BYTES..] < key)
+        self.directory.partition_point(|item| &item[HEADER_BYTES..] < key)
     }
 
-    pub fn block_bytes(&self, block: usize) -> usize {
-        let spans = self.directory.get(block)[..2 * SPAN_BYTES].chunks(SPAN_BYTES);
-        spans.map(|span| read_span(span).length as usize).sum()
+    pub fn versions_before(&self, block: usize) -> u64 {
+        (&self.directory.get(block)[2 * SPAN_BYTES..]).get_u64()
+    }
+
+    /// Whether a block has only one version of each of its keys, none of which is a deletion or
+    /// from `end` on.
+    pub fn has_only_rows(&self, block: usize, end: i64) -> bool {
+        (&self.directory.get(block)[2 * SPAN_BYTES + 8..]).get_i64() < end
+    }
+
+    pub fn segment_count(&self) -> usize {
+        (self.byte_size() / SEGMENT_BYTES) as usize + 1
+    }
+
+    pub fn segment_of(&self, block: usize) -> usize {
+        (read_span(self.directory.get(block)).position / SEGMENT_BYTES) as usize
+    }
+
+    pub fn blocks_of(&self, segment: usize) -> Range<usize> {
+        let first = |segment: usize| {
+            let start = segment as u64 * SEGMENT_BYTES;
+            self.directory.partition_point(|item| read_span(item).position < start)
+        };
+        first(segment)..first(segment + 1)
     }
 
     pub fn keys(&self, block: usize) -> Result<Page> {
@@ -135,7 +163,10 @@ pub(crate) struct RunWriter {
     file: Option<DataFile>,
     memory: Vec<u8>,
     directory: PageBuilder,
+    /// Of the block that is being written, what its item in the directory will have.
     first_key: Vec<u8>,
+    versions_before: u64,
+    newest_offset: i64,
     keys: PageBuilder,
     records: PageBuilder,
     versions: u64,
@@ -152,6 +183,8 @@ impl RunWriter {
             memory,
             directory,
             first_key,
+            versions_before: 0,
+            newest_offset: 0,
             keys,
             records,
             versions,
@@ -163,7 +196,12 @@ impl RunWriter {
     pub fn push(&mut self, entry: Entry<'_>, record: &[u8]) -> Result<()> {
         if self.keys.is_empty() {
             entry.key.clone_into(&mut self.first_key);
+            (self.versions_before, self.newest_offset) = (self.versions, entry.offset);
         }
+        let is_older = self.keys.last().is_some_and(|last| Entry::decode(last).key == entry.key);
+        let offset = if is_older || entry.is_deletion { i64::MAX } else { entry.offset };
+        self.newest_offset = self.newest_offset.max(offset);
+
         let tag = entry.offset << 1 | i64::from(entry.is_deletion);
         self.keys.push(&[entry.key, &tag.to_le_bytes()]);
         self.records.push(&[record]);
@@ -179,14 +217,16 @@ impl RunWriter {
             return Err(Error::Closed);
         }
 
-        let mut spans = Vec::with_capacity(2 * SPAN_BYTES);
+        let mut header = Vec::with_capacity(HEADER_BYTES);
         for page in [self.keys.take(), self.records.take()] {
             let span = self.write(&page)?;
-            spans.put_u64(span.position);
-            spans.put_u32(span.length);
-            spans.put_u32(span.checksum);
+            header.put_u64(span.position);
+            header.put_u32(span.length);
+            header.put_u32(span.checksum);
         }
-        self.directory.push(&[&spans, &self.first_key]);
+        header.put_u64(self.versions_before);
+        header.put_i64(self.newest_offset);
+        self.directory.push(&[&header, &self.first_key]);
         Ok(())
     }
 

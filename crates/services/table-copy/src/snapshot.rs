@@ -2,18 +2,12 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
-
 use crate::Result;
 use crate::cursor::Cursors;
-use crate::derived::{ColumnId, Index, Part};
+use crate::derived::{Index, Part};
 use crate::gaps::Progress;
-use crate::page::Page;
 use crate::run::Entry;
 use crate::space::Home;
-
-/// A [`Batch`] ends once its blocks have this size.
-const BATCH_BYTES: usize = 1 << 20;
 
 /// A copy at one moment, from which the states at recent offsets can be read.
 #[derive(Clone)]
@@ -110,12 +104,6 @@ impl Snapshot {
         Ok(None)
     }
 
-    /// Reads all rows in the order of their keys.
-    pub fn scan(&self) -> Result<Scan> {
-        let versions = Cursors::seek(self.parts.iter().map(|part| &part.run), &[], false)?;
-        Ok(Scan { snapshot: self.clone(), versions, last_key: None })
-    }
-
     /// Reads the rows whose index keys are from `from` and before `to`, in the order of those keys.
     /// The first use of an index builds it.
     pub fn index_range(
@@ -127,84 +115,6 @@ impl Snapshot {
         let runs = self.parts.iter().map(|part| part.index(index)).collect::<Result<Vec<_>>>()?;
         let entries = Cursors::seek(&runs, if is_reversed { to } else { from }, is_reversed)?;
         Ok(IndexRange { snapshot: self.clone(), entries, keys: from.to_vec()..to.to_vec() })
-    }
-}
-
-pub struct Scan {
-    snapshot: Snapshot,
-    versions: Cursors,
-    /// The last key whose version in the snapshot has been passed.
-    last_key: Option<Vec<u8>>,
-}
-
-/// Some rows of a scan. It has read only keys, so other threads can read the records or columns.
-#[derive(Default)]
-pub struct Batch {
-    pub blocks: Vec<Block>,
-    /// For each row, the index of its block and its position there.
-    pub rows: Vec<(usize, usize)>,
-}
-
-impl Scan {
-    /// Returns `None` at the end.
-    pub fn next_batch(&mut self) -> Result<Option<Batch>> {
-        let (mut batch, mut bytes) = (Batch::default(), 0);
-        // For each run, the index of its latest block in the batch.
-        let mut latest = vec![None::<usize>; self.snapshot.parts.len()];
-
-        while let Some(cursor) = self.versions.current() {
-            let Entry { key, offset, is_deletion } = cursor.entry();
-            if offset < self.snapshot.end && self.last_key.as_deref() != Some(key) {
-                if !is_deletion {
-                    let known = latest[cursor.source];
-                    let index = known.filter(|it| batch.blocks[*it].number == cursor.block);
-                    if index.is_none() && bytes >= BATCH_BYTES {
-                        break;
-                    }
-
-                    let index = index.unwrap_or_else(|| {
-                        let part = Arc::clone(&self.snapshot.parts[cursor.source]);
-                        bytes += part.run.block_bytes(cursor.block);
-                        batch.blocks.push(Block { part, number: cursor.block });
-                        batch.blocks.len() - 1
-                    });
-                    latest[cursor.source] = Some(index);
-                    batch.rows.push((index, cursor.row));
-                }
-                key.clone_into(self.last_key.get_or_insert_default());
-            }
-            self.versions.step()?;
-        }
-        Ok((!batch.rows.is_empty()).then_some(batch))
-    }
-}
-
-/// Some versions of rows, which never change.
-pub struct Block {
-    part: Arc<Part>,
-    number: usize,
-}
-
-impl Block {
-    /// The record at each position, which is empty for a deletion.
-    pub fn records(&self) -> Result<Page> {
-        self.part.run.records(self.number)
-    }
-
-    /// Whether the block is on disk. A block in memory is soon replaced, and keeps no columns.
-    pub fn keeps_columns(&self) -> bool {
-        self.part.run.file().is_some()
-    }
-
-    /// The chunk that a reader has given to [`Block::keep_column`].
-    pub fn column(&self, id: ColumnId) -> Result<Option<Bytes>> {
-        self.part.column(id, self.number)
-    }
-
-    /// Keeps the values that a column has in this block's records, if there is room.
-    pub fn keep_column(&self, id: ColumnId, chunk: &[u8]) {
-        // The next reader decodes the records again, and the writer reports a lack of space.
-        let _ = self.part.keep_column(id, self.number, chunk);
     }
 }
 

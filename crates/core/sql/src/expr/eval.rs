@@ -4,6 +4,7 @@
 //! and constants are borrowed. An operator that fails yields NULL. The first failure of an
 //! expression then fails its query (`failure.rs`), or goes to the processing log.
 
+mod batch;
 mod failure;
 
 use std::borrow::Cow;
@@ -11,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::operators::{self, OverflowTest};
-use super::postgres::Function;
+use super::postgres::{Function, Kernel};
 use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::builtins::{self, Body, Bound, Call};
@@ -81,6 +82,8 @@ enum Kind {
         /// NULL.
         is_concatenation: bool,
         overflows: Option<OverflowTest>,
+        /// Set for a function of PostgreSQL.
+        kernel: Option<Kernel>,
     },
     Filter,
     Transform,
@@ -334,7 +337,8 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Struct => Kind::Struct,
         Op::Postgres(function) => {
             let (body, takes_nulls) = (function.bind(expr)?, function.takes_nulls());
-            Kind::Call { body, takes_nulls, is_concatenation: false, overflows: None }
+            let kernel = Some(Kernel::of(*function, expr));
+            Kind::Call { body, takes_nulls, is_concatenation: false, overflows: None, kernel }
         }
         Op::RowNumber { .. } => return Err(Error::new("ROW_NUMBER is not allowed here.")),
         Op::Call(name) => {
@@ -346,6 +350,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
                 takes_nulls,
                 is_concatenation: name == "CONCAT",
                 overflows: operators::overflow_test(name),
+                kernel: None,
             };
             match (function.body, function.name) {
                 (Body::Plain(body) | Body::Table(body), _) => call(Box::new(body)),
@@ -511,7 +516,7 @@ impl Node {
                 frame.has_truncated |= operators::cast_truncates(&value, to);
                 frame.or_null(cast::cast(&value, from, to))
             }
-            Kind::Call { body, takes_nulls, is_concatenation, overflows } => {
+            Kind::Call { body, takes_nulls, is_concatenation, overflows, .. } => {
                 self.call(body, *takes_nulls, *is_concatenation, *overflows, row, frame)
             }
             Kind::Case { has_operand } => self.case(*has_operand, row, frame),

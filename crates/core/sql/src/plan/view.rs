@@ -102,6 +102,9 @@ pub(crate) struct Join {
     /// For a join without a key, the most different rows that its smaller side may have.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_rows: Option<u64>,
+    /// Whether a SELECT reads the left side first, so that its keys can filter the right one.
+    #[serde(skip)]
+    pub reads_left_first: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! Executes query plans. A continuous query becomes a topology (`topology`), which is run by the
 //! Streams library, or by `push` for a push query. A history query has bounded input, so `history`
-//! runs the same steps on in-memory maps, without serializing any state.
+//! runs the same steps once, without a state store.
 
 mod counts;
 mod decoder;
@@ -29,8 +29,8 @@ use push::Push;
 
 pub use counts::LeftOut;
 pub use history::{
-    ColumnEncoder, CopiedIndexKeys, CopiedRow, Decoded, InputDecoder, RowKeys, UsedColumns,
-    copied_record, write_copied,
+    ColumnEncoder, CopiedColumns, CopiedIndexKeys, CopiedRows, Decoded, InputDecoder, RowKeys,
+    UsedColumns, copied_record, write_copied,
 };
 pub use history::{RowInput, RowQuery, RowReader};
 pub use index::{IndexKeys, RangeCutoff};
@@ -92,8 +92,8 @@ enum Engine {
 }
 
 impl Run {
-    /// Prepares a query for execution. The query fails if its state and its buffered result rows
-    /// exceed about `max_bytes`.
+    /// Prepares a query for execution. What it cannot spill to a file must not exceed about
+    /// `max_bytes`, together with its buffered result rows.
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Run> {
         let interrupter = Interrupter::default();
         let engine = if select.is_push {
@@ -120,7 +120,13 @@ impl Run {
         match &mut self.engine {
             Engine::Push(push) => push.feed(input, partition, record),
             Engine::History(history) => match history.decoder() {
-                Some(decoder) => history.feed(&mut decoder.decode_one(partition, &record)),
+                Some(decoder) => {
+                    let mut records = decoder.decode_one(partition, &record);
+                    while !records.is_empty() && !history.has_enough() {
+                        history.feed(&mut records)?;
+                    }
+                    Ok(())
+                }
                 None => Ok(()),
             },
         }
@@ -218,6 +224,18 @@ fn out_of_memory(max_bytes: usize) -> Error {
         "Narrow it with WHERE or LIMIT, group by fewer keys, or make it a persistent query";
     Error::new(format!("The query needs more than its {max_bytes} bytes of memory. {advice}."))
         .with_cause(Condition::OutOfMemory)
+}
+
+impl From<headwater_columns::Error> for Error {
+    fn from(error: headwater_columns::Error) -> Error {
+        match error {
+            headwater_columns::Error::OutOfMemory(max_bytes) => out_of_memory(max_bytes),
+            headwater_columns::Error::Spill(cause) => Error::unavailable(format!(
+                "The query's rows do not fit into its memory, and its temporary file failed: {cause}"
+            ))
+            .with_cause(cause),
+        }
+    }
 }
 
 /// Reports a record that the query cannot use, and fails unless the [`Host`] chooses to skip it.

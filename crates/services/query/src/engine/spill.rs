@@ -1,4 +1,4 @@
-//! The temporary file for a table that does not fit into the memory of a history query.
+//! The temporary file for the rows that do not fit into the memory of a history query.
 
 use std::fs::File;
 use std::io::{self, Write as _};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use headwater_sql::{
-    Collection, CopiedIndexKeys, CopiedRow, Decoded, IndexScan, Input, InputDecoder, KeyRange,
+    Collection, CopiedIndexKeys, CopiedRows, Decoded, IndexScan, Input, InputDecoder, KeyRange,
     RangeCutoff, RowKeys, copied_record,
 };
 use headwater_table_copy::{Error, Index, IndexRange, Snapshot};
@@ -20,6 +20,7 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::server::copies::LocalCopy;
 use crate::server::{Call, Lookups};
+use columns::BatchDecoder;
 
 /// The size of the records that are read at a time by key or through an index. A query that needs
 /// no more is a lookup, which does not count against `max.history.queries`.
@@ -140,7 +141,7 @@ impl CopyRead {
             Some(selected) => Source::Selected(selected),
             None => Source::Scan {
                 scan: block_in_place(|| self.snapshot.scan()).map_err(|it| failure(&name, it))?,
-                column_ids: decoder.columns().map(|it| it.ids()).unwrap_or_default().into(),
+                batches: BatchDecoder::new(Arc::clone(&decoder)),
                 jobs: VecDeque::new(),
             },
         };
@@ -245,7 +246,7 @@ enum Source {
     /// The batches of a scan are decoded on several threads, and returned in their order.
     Scan {
         scan: headwater_table_copy::Scan,
-        column_ids: Arc<[(u64, usize)]>,
+        batches: BatchDecoder,
         jobs: VecDeque<JoinHandle<std::result::Result<Decoded, Error>>>,
     },
 }
@@ -259,17 +260,17 @@ impl Reader {
             Source::Selected(Selected { has_ended: true, .. }) => return Ok(None),
             Source::Selected(selected) => block_in_place(|| {
                 let records = selected.next_page(counts)?;
-                Ok(decoder.decode_copied(records.iter().map(|it| CopiedRow::Record(it))))
+                Ok(decoder.decode_copied(records.iter().map(|it| CopiedRows::Record(it))))
             }),
-            Source::Scan { scan, column_ids, jobs } => {
+            Source::Scan { scan, batches, jobs } => {
                 while jobs.len() < thread_count()
                     && !jobs.front().is_some_and(JoinHandle::is_finished)
                     && let Some(batch) =
                         block_in_place(|| scan.next_batch()).map_err(|it| failure(name, it))?
                 {
-                    counts.scanned_rows.fetch_add(batch.rows.len() as u64, Ordering::Relaxed);
-                    let (decoder, ids) = (Arc::clone(decoder), Arc::clone(column_ids));
-                    jobs.push_back(spawn_blocking(move || columns::decode(&decoder, &ids, &batch)));
+                    let count: usize = batch.rows.iter().map(|(_, rows)| rows.len()).sum();
+                    counts.scanned_rows.fetch_add(count as u64, Ordering::Relaxed);
+                    jobs.push_back(spawn_blocking(batches.job(batch)));
                 }
 
                 let Some(job) = jobs.pop_front() else { return Ok(None) };

@@ -11,7 +11,7 @@ use crate::failure::{Failure, Result};
 use crate::server::cores;
 
 /// The maximum number of record decoding threads per query. More would only wait for the single
-/// thread that merges the partitions and runs the query's other stages.
+/// thread that merges the partitions, and keeps the query's groups and sorted rows.
 const MAX_THREADS: usize = 8;
 
 pub(super) fn thread_count() -> usize {

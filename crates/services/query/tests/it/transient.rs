@@ -119,6 +119,7 @@ fn a_push_query_follows_new_records_until_it_is_closed_or_its_client_leaves() {
 fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     let broker = broker().start().unwrap();
     let options = options(&broker).set("headwater.sql.query.max.bytes", "8000000");
+    let options = options.set("headwater.sql.query.max.spill.bytes", "20000000");
     let server = Server::open(&options.set("headwater.sql.errors.policy", "skip"));
     let client = server.client();
     client.run(ORDERS);
@@ -140,5 +141,9 @@ fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     assert!(processed() < 2_000, "{} rows are buffered", processed());
     client.run(&format!("TERMINATE {};", header["queryId"].as_str().unwrap()));
     assert!(reply.text().lines().last().unwrap().contains("The query was terminated."));
-    assert!(client.rows(&format!("{wide} ORDER BY count;")).contains("error_code"));
+
+    // A sort of 10 MB goes through the temporary file, and one of all rows exceeds that.
+    let sorted = client.rows(&format!("{wide} WHERE count < 500 ORDER BY count;"));
+    assert_eq!(sorted.matches("null").count(), 500);
+    assert!(client.rows(&format!("{wide} ORDER BY count;")).contains("query.max.spill.bytes"));
 }

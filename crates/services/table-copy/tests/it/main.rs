@@ -42,8 +42,10 @@ fn rows_at(log: &[Record], end: i64) -> Rows {
 fn scanned(snapshot: &Snapshot) -> Vec<Vec<u8>> {
     let (mut scan, mut records) = (snapshot.scan().unwrap(), Vec::new());
     while let Some(batch) = scan.next_batch().unwrap() {
-        let pages = Vec::from_iter(batch.blocks.iter().map(|block| block.records().unwrap()));
-        records.extend(batch.rows.iter().map(|&(block, row)| pages[block].get(row).to_vec()));
+        let all = Vec::from_iter(batch.segments.iter().map(|segment| segment.records().unwrap()));
+        for (segment, rows) in batch.rows {
+            records.extend(rows.map(|row| all[segment].get(row).to_vec()));
+        }
     }
     records
 }
@@ -256,7 +258,7 @@ fn a_copy_stays_within_the_limits_of_memory_and_disk() {
 }
 
 #[test]
-fn a_large_index_is_sorted_in_parts_and_a_block_keeps_its_columns() {
+fn a_large_index_is_sorted_in_parts_and_a_segment_keeps_its_columns() {
     let directory = TempDir::new("copy");
     let mut copy = open(&directory, &Space::new(LIMITS));
     let log = Vec::from_iter((0..40).map(|it| (it, vec![it as u8], Some(vec![99 - it as u8]))));
@@ -268,8 +270,34 @@ fn a_large_index_is_sorted_in_parts_and_a_block_keeps_its_columns() {
     let mut range = snapshot.index_range(&index, (&[0], &[255]), false).unwrap();
     assert!(std::iter::from_fn(|| range.next_row().unwrap()).map(|it| it.record[0]).eq(60..100));
 
-    let block = || snapshot.scan().unwrap().next_batch().unwrap().unwrap().blocks.remove(0);
-    block().keep_column((7, 0), b"chunk");
-    assert_eq!(block().column((7, 0)).unwrap().unwrap(), &b"chunk"[..]);
-    assert_eq!(block().column((7, 1)).unwrap(), None);
+    let segment = || snapshot.scan().unwrap().next_batch().unwrap().unwrap().segments.remove(0);
+    segment().keep_column((7, 0), b"chunk");
+    assert_eq!(segment().column((7, 0)).unwrap().unwrap(), &b"chunk"[..]);
+    assert_eq!(segment().column((7, 1)).unwrap(), None);
+}
+
+#[test]
+fn a_scan_of_several_segments_passes_whole_blocks_and_stops_at_each_change() {
+    let (directory, mut random) = (TempDir::new("copy"), Random::new(1));
+    let mut copy = open(&directory, &Space::new(LIMITS));
+    let row = |offset: i64, key: usize| {
+        (offset, format!("{key:05}").into_bytes(), Some(format!("{offset:1000}").into_bytes()))
+    };
+    let mut log = Vec::from_iter((0..5_000).map(|key| row(key as i64, key)));
+    copy.append(changes(&log), 5_000, 5_000).unwrap();
+    copy.flush().unwrap();
+
+    let mut scan = copy.version().at(5_000, |_| false).unwrap().scan().unwrap();
+    let batches = std::iter::from_fn(|| scan.next_batch().unwrap());
+    assert_eq!(Vec::from_iter(batches.map(|batch| batch.rows.len())), [1, 1, 1]);
+
+    for offset in 5_000..5_200 {
+        let (offset, key, value) = row(offset, random.below(5_100));
+        log.push((offset, key, value.filter(|_| !random.one_in(4))));
+    }
+    copy.append(changes(&log[5_000..]), 5_200, 5_200).unwrap();
+    for end in [2_500, 5_100, 5_200] {
+        let snapshot = copy.version().at(end, |_| false).unwrap();
+        assert!(scanned(&snapshot).iter().eq(rows_at(&log, end).values()), "at {end}");
+    }
 }

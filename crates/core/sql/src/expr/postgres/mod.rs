@@ -10,6 +10,7 @@ pub(crate) mod interval;
 mod json;
 mod json_path;
 mod json_tree;
+mod kernels;
 pub(crate) mod numbers;
 mod order;
 mod powers;
@@ -28,6 +29,7 @@ use crate::error::ValueError;
 use crate::types::{PostgresType, Type};
 use crate::value::{Outcome, Value};
 pub(crate) use functions::{Function, find};
+pub(crate) use kernels::Kernel;
 
 pub(crate) const REAL: Type = Type::Postgres(PostgresType::Real);
 pub(crate) const INTERVAL: Type = Type::Postgres(PostgresType::Interval);

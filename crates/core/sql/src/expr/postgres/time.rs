@@ -21,7 +21,7 @@ pub(super) const MINUTE: i64 = 60 * SECOND;
 pub(super) const HOUR: i64 = 60 * MINUTE;
 pub(super) const DAY: i64 = 24 * HOUR;
 
-const SUPPORTED: Range<i64> = -62_135_596_800 * SECOND..253_402_300_800 * SECOND;
+pub(super) const SUPPORTED: Range<i64> = -62_135_596_800 * SECOND..253_402_300_800 * SECOND;
 
 fn checked(micros: Option<i64>) -> Result<i64, ValueError> {
     micros

@@ -61,8 +61,7 @@ impl Planner<'_> {
         if self.properties.contains_key(ISO_INTERVALS) {
             use_iso_style(&mut relation, &mut exprs);
         }
-        let counts = binder.inputs.iter().map(|input| self.topics.row_count(&input.source.topic));
-        relation.optimize_joins(&Vec::from_iter(counts));
+        relation.optimize_joins(&binder.row_counts());
         let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);
         let ordered_texts = std::mem::take(&mut binder.orders.ordered_texts);
         let uses = std::mem::take(&mut binder.uses);

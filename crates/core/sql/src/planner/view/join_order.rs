@@ -4,6 +4,7 @@
 //! largest relation goes to the far left, and those that remove most of its rows come next. A view
 //! keeps the order of its FROM, on which its stored state depends.
 
+use super::binder::Binder;
 use super::relation::{ColumnSet, INNER, Join, Relation, equated};
 use super::types::args_of;
 use crate::expr::postgres::Function;
@@ -25,6 +26,12 @@ struct Size {
     rows: f64,
     /// The share of its rows that the relation's conditions leave.
     share: f64,
+}
+
+impl Binder<'_> {
+    pub fn row_counts(&self) -> Vec<Option<u64>> {
+        self.inputs.iter().map(|input| self.planner.topics.row_count(&input.source.topic)).collect()
+    }
 }
 
 impl Relation {
@@ -196,6 +203,20 @@ fn transferred(fact: &Expr, key: &Expr, other: &Expr) -> Option<Expr> {
 }
 
 impl Join {
+    /// Whether the right side is large, and the left one will have partners for only a small part
+    /// of it. `counts` may be empty.
+    pub fn has_few_left_keys(&self, counts: &[Option<u64>]) -> bool {
+        let is_large = |count: &u64| *count as f64 >= MIN_ORDERED_ROWS;
+        if self.kind.preserves(1) || !counts.iter().flatten().any(is_large) {
+            return false;
+        }
+
+        let [Some(left), Some(right)] = self.sides.each_ref().map(|side| side.size(counts)) else {
+            return false;
+        };
+        right.rows >= MIN_ORDERED_ROWS && left.share < 1.0 && left.rows * GROUP_ROWS <= right.rows
+    }
+
     fn share_constants(&mut self) {
         let (keys, _) = self.split_conditions();
         for (from, to) in [(0, 1), (1, 0)].into_iter().filter(|(_, to)| !self.kind.preserves(*to)) {

@@ -26,6 +26,8 @@ struct Lowering<'a> {
     depths: Vec<usize>,
     /// Whether the plan runs once, so that the cost of a change does not matter.
     is_history: bool,
+    /// For such a plan, the number of rows of each input, where that is known.
+    row_counts: Vec<Option<u64>>,
 }
 
 impl Binder<'_> {
@@ -36,6 +38,7 @@ impl Binder<'_> {
         exprs: Vec<Expr>,
     ) -> Result<(Vec<Pipeline>, Vec<Operator>)> {
         let is_history = self.is_history();
+        let row_counts = if is_history { self.row_counts() } else { Vec::new() };
         let Binder { mut inputs, columns, .. } = self;
         let mut lowering = Lowering {
             columns: &columns,
@@ -43,6 +46,7 @@ impl Binder<'_> {
             operators: Vec::new(),
             depths: Vec::new(),
             is_history,
+            row_counts,
         };
         lowering.project(relation, exprs, &ColumnSet::new())?;
 
@@ -210,7 +214,9 @@ impl Lowering<'_> {
             layout.push(mark);
         }
 
-        let join = Join { kind: join.kind, key_count, widths, condition, max_rows };
+        let reads_left_first = key_count > 0 && join.has_few_left_keys(&self.row_counts);
+        let join =
+            Join { kind: join.kind, key_count, widths, condition, max_rows, reads_left_first };
         Ok((self.add(Operator::Join(inputs, join))?, layout))
     }
 

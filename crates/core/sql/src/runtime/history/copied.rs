@@ -7,7 +7,6 @@ use std::sync::Arc;
 use headwater_schema::binary::avro::{write_bytes, write_long};
 use headwater_topology::{FormatError, InputRecord, Part, RawRecord};
 
-use super::version::write_key;
 use crate::collection::{Collection, CollectionKind};
 use crate::error::{Condition, Error, Result, ValueError};
 use crate::expr::eval::Program;
@@ -193,7 +192,7 @@ impl RowKeys {
 
 fn write_usable(key: &[Value], out: &mut Vec<u8>) {
     out.push(USABLE);
-    key.iter().for_each(|value| write_key(value, out));
+    key.iter().for_each(|value| sortable::write_with_nulls_first(value, out));
 }
 
 /// Computes the key of each record of a copy in one index.

@@ -1,17 +1,20 @@
 //! Decodes the records of one input stream or table into SQL rows for a history (bounded) query.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::vec::IntoIter;
 
 use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRecord};
 
 use super::Memory;
-use super::columns::UsedColumns;
+use super::batches::{Batches, Destination};
+use super::columns::{CopiedColumns, UsedColumns};
 use super::copied::read_copied;
+use super::operators::pipeline::{self, Work, located, work_ahead};
 use super::table::Table;
 use super::version::{TableKey, Version, write_version};
 use crate::collection::CollectionKind;
-use crate::error::{Error, ErrorKind, Result, ValueError};
+use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
@@ -43,7 +46,7 @@ pub(super) struct Shared<'a> {
 pub(super) struct TopicInput {
     index: usize,
     /// Whether the caller has been told to read this topic.
-    is_requested: bool,
+    pub is_requested: bool,
     table: Option<Table>,
     pub decoder: Arc<InputDecoder>,
     /// The row most recently read. Columns that the query does not use stay NULL.
@@ -76,14 +79,15 @@ pub struct InputDecoder {
     filter: Option<Program>,
     migrations: Option<MigrationCheck>,
     columns: Option<UsedColumns>,
+    /// Set if the rows go to PostgreSQL's operators, as batches.
+    destination: Option<Arc<Destination>>,
 }
 
-/// A row of a table's copy.
-pub enum CopiedRow<'a> {
-    /// As [`write_copied`](super::write_copied) has written it.
+/// Rows of a table's copy.
+pub enum CopiedRows<'a> {
+    /// One row, as [`write_copied`](super::write_copied) has written it.
     Record(&'a [u8]),
-    /// The chunks of its block in the order of [`UsedColumns::ids`], and its position in them.
-    Columns(&'a [&'a [u8]], usize),
+    Columns(&'a CopiedColumns, Range<usize>),
 }
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
@@ -93,6 +97,7 @@ pub struct Decoded {
     /// allocation per row.
     values: IntoIter<Value>,
     events: IntoIter<Event>,
+    works: IntoIter<Work>,
     /// The encoded [`Version`]s of a table's rows.
     versions: Vec<u8>,
 }
@@ -102,6 +107,27 @@ impl Decoded {
     pub fn is_empty(&self) -> bool {
         self.items.len() == 0
     }
+
+    /// The work on a batch, if the next records are one.
+    pub(super) fn first_work(&mut self) -> Option<&mut Work> {
+        let is_next = matches!(self.items.as_slice().first(), Some(Item::Batch));
+        self.works.as_mut_slice().first_mut().filter(|_| is_next)
+    }
+
+    pub(super) fn remove_finished_work(&mut self) {
+        if self.first_work().is_some_and(|work| work.is_finished()) {
+            self.items.next();
+            self.works.next();
+        }
+    }
+}
+
+impl From<Work> for Decoded {
+    fn from(work: Work) -> Decoded {
+        let mut decoded = DecodedBuilder::default();
+        decoded.push_work(Some(work));
+        decoded.finish()
+    }
 }
 
 /// The state of one call of [`InputDecoder::decode`].
@@ -110,6 +136,9 @@ struct DecodedBuilder {
     items: Vec<Item>,
     values: Vec<Value>,
     events: Vec<Event>,
+    works: Vec<Work>,
+    /// If it is set, it gets the rows.
+    batches: Option<Batches>,
     versions: Vec<u8>,
     byte_size: usize,
     /// The row that is being read. It has only NULLs between two records.
@@ -123,6 +152,14 @@ impl DecodedBuilder {
     /// Adds the row that has been read, and takes its values.
     #[inline(always)]
     fn push_row(&mut self, columns: &[usize], timestamp: i64, is_accepted: bool, origin: Origin) {
+        if let Some(batches) = &mut self.batches {
+            let values = columns.iter().map(|index| &self.row[*index]);
+            self.byte_size +=
+                size_of::<Item>() + values.clone().map(Value::byte_size).sum::<usize>();
+            batches.push(values, origin);
+            return self.clear_row(columns);
+        }
+
         self.items.push(Item::Row { timestamp, is_accepted, origin });
         self.byte_size += size_of::<Item>();
         for &index in columns {
@@ -140,7 +177,18 @@ impl DecodedBuilder {
         }
     }
 
+    fn push_work(&mut self, work: Option<Work>) {
+        self.items.extend(work.is_some().then_some(Item::Batch));
+        self.works.extend(work);
+    }
+
+    fn end_batch(&mut self) {
+        let work = self.batches.as_mut().and_then(Batches::finish);
+        self.push_work(work);
+    }
+
     fn push_event(&mut self, event: Event) {
+        self.end_batch();
         self.byte_size += event.byte_size();
         self.items.push(Item::Event);
         self.events.push(event);
@@ -160,14 +208,22 @@ impl DecodedBuilder {
         if !version.is_deletion() {
             let start = self.values.len();
             let timestamp = version.read_row(&mut self.values)?;
-            self.items.push(Item::Row { timestamp, is_accepted: false, origin: (0, 0) });
             self.byte_size += self.values[start..].iter().map(Value::byte_size).sum::<usize>();
+            if let Some(batches) = &mut self.batches {
+                batches.push(self.values.iter(), (0, 0));
+                self.values.clear();
+            } else {
+                self.items.push(Item::Row { timestamp, is_accepted: false, origin: (0, 0) });
+            }
         }
         Ok(())
     }
 
-    fn finish(self) -> Decoded {
+    fn finish(mut self) -> Decoded {
+        self.end_batch();
+        work_ahead(&mut self.works);
         Decoded {
+            works: self.works.into_iter(),
             items: self.items.into_iter(),
             values: self.values.into_iter(),
             events: self.events.into_iter(),
@@ -192,6 +248,8 @@ type Origin = (i32, i64);
 enum Item {
     /// A row, which has the next values of [`Decoded::values`].
     Row { timestamp: i64, is_accepted: bool, origin: Origin },
+    /// Rows in the next of [`Decoded::works`].
+    Batch,
     /// Consecutive updates of a table, which are this range of [`Decoded::versions`].
     Updates { start: u32, end: u32 },
     /// The next of [`Decoded::events`]. They are kept apart because they are much larger than rows.
@@ -217,15 +275,23 @@ impl Event {
 }
 
 impl InputDecoder {
+    fn builder(&self) -> DecodedBuilder {
+        DecodedBuilder {
+            batches: self.destination.as_ref().map(Batches::new),
+            ..Default::default()
+        }
+    }
+
     /// Decodes and removes the first records of the queue, until it is empty or the decoded rows
     /// use about 2 MiB.
     pub fn decode(&self, records: &mut RecordQueue) -> Decoded {
-        let value_count = if self.is_table { 0 } else { records.len() * self.used_columns.len() };
+        let row_count = if self.is_table || self.destination.is_some() { 0 } else { records.len() };
+        let value_count = row_count * self.used_columns.len();
         let mut decoded = DecodedBuilder {
-            items: Vec::with_capacity(records.len()),
+            items: Vec::with_capacity(row_count),
             values: Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>())),
             dictionaries: Dictionaries::new(self.used_columns.last().map_or(0, |last| last + 1)),
-            ..DecodedBuilder::default()
+            ..self.builder()
         };
 
         let mut count = 0;
@@ -248,34 +314,26 @@ impl InputDecoder {
 
     /// Decodes rows of a table's copy. The query takes them like those of a stream, since no later
     /// record can replace one.
-    pub fn decode_copied<'a>(&self, rows: impl IntoIterator<Item = CopiedRow<'a>>) -> Decoded {
-        let mut decoded = DecodedBuilder { has_latest_records: true, ..DecodedBuilder::default() };
-        for row in rows {
-            match row {
-                CopiedRow::Record(record) => self.add(0, &read_copied(record), &mut decoded),
-                CopiedRow::Columns(chunks, index) => self.add_columns(chunks, index, &mut decoded),
+    pub fn decode_copied<'a>(&self, rows: impl IntoIterator<Item = CopiedRows<'a>>) -> Decoded {
+        let mut decoded = DecodedBuilder { has_latest_records: true, ..self.builder() };
+        for rows in rows {
+            match rows {
+                CopiedRows::Record(record) => self.add(0, &read_copied(record), &mut decoded),
+                CopiedRows::Columns(columns, rows) => {
+                    let batches =
+                        decoded.batches.as_mut().expect("the query has asked for columns");
+                    batches
+                        .extend(&columns.0, rows)
+                        .into_iter()
+                        .for_each(|it| decoded.push_work(it));
+                }
             }
         }
         decoded.finish()
     }
 
-    /// Reads the columns that the filter does not need only if the row passes it.
-    #[inline]
-    fn add_columns(&self, chunks: &[&[u8]], index: usize, decoded: &mut DecodedBuilder) {
-        let columns = self.columns().expect("the chunks are those of the query's columns");
-        columns.load(chunks, index, true, &mut decoded.row);
-
-        let verdict = self.filter.as_ref().and_then(|it| it.is_true_without_effects(&decoded.row));
-        if verdict == Some(false) {
-            return decoded.clear_row(&self.used_columns);
-        }
-        columns.load(chunks, index, false, &mut decoded.row);
-        // PostgreSQL's operators have a record's time only as a column.
-        decoded.push_row(&self.used_columns, 0, verdict.is_some(), (0, 0));
-    }
-
     pub(crate) fn decode_one(&self, partition: i32, record: &InputRecord<'_>) -> Decoded {
-        let mut decoded = DecodedBuilder::default();
+        let mut decoded = self.builder();
         self.add(partition, record, &mut decoded);
         decoded.finish()
     }
@@ -326,13 +384,15 @@ impl InputDecoder {
             &mut decoded.row,
             &mut decoded.dictionaries,
         )?;
-        let verdict = self.filter.as_ref().and_then(|filter| filter.is_true_without_effects(row?));
+        let is_update = self.is_table && !decoded.has_latest_records;
+        let filter = self.filter.as_ref().filter(|_| is_update || decoded.batches.is_none());
+        let verdict = filter.and_then(|filter| filter.is_true_without_effects(row?));
         let row = row.filter(|_| verdict != Some(false));
 
         if self.is_table && text_key.is_none() && is_null_key(&key.0) {
             let record = self.bad_record(partition, record, NULL_PRIMARY_KEY.to_owned());
             decoded.push_event(Event::Unusable(Cause::NullKey, record));
-        } else if self.is_table && !decoded.has_latest_records {
+        } else if is_update {
             // Emit a table update even if the filter rejected the row, because the record still
             // replaces the earlier row of its key.
             let key = text_key.map_or(TableKey::Columns(&key.0, key.1), TableKey::Text);
@@ -411,11 +471,21 @@ impl TopicInput {
                 filter,
                 migrations,
                 columns,
+                destination: None,
             }),
             row: vec![Value::Null; pipeline.used.len()],
             origin: (0, 0),
             host: shared.host.clone(),
         })
+    }
+
+    /// Sends the rows into a pipeline. It must be called before they are requested.
+    pub fn connect(&mut self, mut pipeline: pipeline::Pipeline) {
+        let decoder = Arc::get_mut(&mut self.decoder).expect("no caller has the decoder yet");
+        pipeline.stream = (!decoder.is_table).then(|| decoder.decoder.topic.clone());
+        let (width, positions) = (self.row.len(), decoder.used_columns.clone());
+        decoder.destination =
+            Some(Destination { pipeline: pipeline.into(), width, positions }.into());
     }
 
     pub fn advance(&mut self) -> Result<Progress> {
@@ -428,7 +498,7 @@ impl TopicInput {
 
         // A later stage can keep each row with all its columns.
         let row_bytes = ROW_OVERHEAD_BYTES + size_of_val(&self.row[..]);
-        let mut batch = DecodedBuilder::default();
+        let mut batch = self.decoder.builder();
         while batch.byte_size < max_bytes && table.pop_first(|it| batch.push_table_row(it))? {
             batch.byte_size += row_bytes;
         }
@@ -468,12 +538,9 @@ impl TopicInput {
     }
 
     /// Adds the place of a stream's last record to the error of a value that was computed from it.
-    pub fn locate(&self, mut error: Error) -> Error {
-        if self.table.is_none() && error.cause.as_ref().is_some_and(|it| it.is::<ValueError>()) {
-            let (topic, (partition, offset)) = (&self.decoder.decoder.topic, self.origin);
-            error.message = format!("At offset {offset} of {topic}-{partition}, {}", error.message);
-        }
-        error
+    pub fn locate(&self, error: Error) -> Error {
+        let (topic, (partition, offset)) = (&self.decoder.decoder.topic, self.origin);
+        if self.table.is_none() { located(error, topic, (partition.into(), offset)) } else { error }
     }
 
     /// Processes the next decoded record. For a stream, returns its row; a table's rows are buffered

@@ -17,7 +17,7 @@ pub(in crate::runtime) struct LatestRows {
 impl LatestRows {
     /// Rows beyond `max_bytes` are spilled.
     pub fn new(max_bytes: usize, host: &Arc<dyn Host>) -> LatestRows {
-        let memory = Memory { used: Arc::default(), max: max_bytes };
+        let memory = Memory::new(max_bytes);
         LatestRows { table: Table::new(None, memory, host.clone()), version: Vec::new() }
     }
 

@@ -1,9 +1,11 @@
-//! Runs a history query, which reads the records that already exist. The joined sources are loaded
+//! Runs a history query, which reads the records that already exist. One with PostgreSQL's rules has
+//! `operators` on batches of columns. In one with ksqlDB's grammar, the joined sources are loaded
 //! into memory, and then the rows of the first source are processed one by one.
 //!
 //! Event-time order does not affect a query over existing records: no record is dropped as late,
 //! and a table contains the last value of each key.
 
+mod batches;
 mod columns;
 mod copied;
 mod groups;
@@ -21,10 +23,11 @@ mod version;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+
+use headwater_columns::Memory;
 
 use super::source::TopicFormat;
-use super::{Interrupter, Next, ResultRow, explode, out_of_memory};
+use super::{Interrupter, Next, ResultRow, explode};
 use crate::ast::JoinKind;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
@@ -35,10 +38,10 @@ use crate::plan::view::Operator;
 use crate::plan::{ComparedColumns, Join, Pipeline, Step};
 use crate::planner::{Select, own_conditions};
 use crate::value::{Row, Value};
-pub use columns::{ColumnEncoder, UsedColumns};
+pub use columns::{ColumnEncoder, CopiedColumns, UsedColumns};
 pub use copied::{CopiedIndexKeys, RowKeys, copied_record, write_copied};
 use groups::Groups;
-pub use input::{CopiedRow, Decoded, InputDecoder};
+pub use input::{CopiedRows, Decoded, InputDecoder};
 use input::{Progress, Shared, StreamRow, TopicInput};
 use join::Lookup;
 pub(super) use latest_rows::LatestRows;
@@ -46,10 +49,6 @@ use numbering::Numbering;
 use operators::Operators;
 use output::Output;
 pub use row_query::{RowInput, RowQuery, RowReader};
-
-/// The maximum size of the result rows that wait to be returned. [`History::feed`] pauses at this
-/// size, or at a quarter of the query's free memory if that is less.
-const MAX_READY_BYTES: usize = 1 << 20;
 
 pub(super) struct History {
     /// The query's inputs that have not been read to their end.
@@ -80,32 +79,6 @@ enum Stage {
     Aggregate(Groups),
     Rank(Numbering),
     Project(Vec<Program>),
-}
-
-/// The estimated memory of a query.
-#[derive(Clone)]
-struct Memory {
-    used: Arc<AtomicUsize>,
-    max: usize,
-}
-
-impl Memory {
-    #[inline]
-    fn add(&self, bytes: usize) -> Result<()> {
-        if bytes > 0 && self.used.fetch_add(bytes, Ordering::Relaxed) + bytes > self.max {
-            Err(out_of_memory(self.max))
-        } else {
-            Ok(())
-        }
-    }
-
-    fn release(&self, bytes: usize) {
-        self.used.store(self.used.load(Ordering::Relaxed).saturating_sub(bytes), Ordering::Relaxed);
-    }
-
-    fn free(&self) -> usize {
-        self.max.saturating_sub(self.used.load(Ordering::Relaxed))
-    }
 }
 
 /// Lists the query's sources in the order in which they are read, each with the part of the WHERE
@@ -155,13 +128,7 @@ impl History {
     ) -> Result<History> {
         History::of(
             root,
-            &mut Shared {
-                root,
-                host,
-                memory: Memory { used: Arc::default(), max: max_bytes },
-                interrupter,
-                next_input: 0,
-            },
+            &mut Shared { root, host, memory: Memory::new(max_bytes), interrupter, next_input: 0 },
         )
     }
 
@@ -172,7 +139,7 @@ impl History {
                 ended_inputs: 0,
                 stages: Vec::new(),
                 is_filter_pushed_down: false,
-                output: Output::new(select, shared.memory.clone(), shared.interrupter.clone()),
+                output: Output::new(select, shared),
             });
         }
 
@@ -227,7 +194,7 @@ impl History {
                 select.pipeline.steps.first(), Some(Step::Filter(it)) if !it.is_volatile()
             ),
             stages: stages.collect::<Result<_>>()?,
-            output: Output::new(select, shared.memory.clone(), shared.interrupter.clone()),
+            output: Output::new(select, shared),
         })
     }
 
@@ -248,7 +215,7 @@ impl History {
         while !self.has_enough() && !records.is_empty() {
             let fed = self.aggregate_rows(records).and_then(|()| self.feed_next(records));
             fed.map_err(|error| self.locate(error))?;
-            if self.output.ready_bytes >= MAX_READY_BYTES.min(self.output.memory.free() / 4) {
+            if self.output.must_be_taken() {
                 break;
             }
         }
@@ -260,8 +227,7 @@ impl History {
         match self.inputs.front() {
             Some(Input::Topic(input)) => input.locate(error),
             Some(Input::Subquery(branches)) => branches[0].locate(error),
-            Some(Input::Operators(operators)) => operators.locate(error),
-            Some(Input::Unit) | None => error,
+            Some(Input::Operators(_) | Input::Unit) | None => error,
         }
     }
 
@@ -273,7 +239,7 @@ impl History {
             && let Some(Input::Topic(input)) = self.inputs.front_mut()
         {
             while let Some((row, timestamp)) = input.next_row(records, skips_filter) {
-                self.output.memory.add(groups.add(row, timestamp)?)?;
+                self.output.memory().add(groups.add(row, timestamp)?)?;
             }
         }
         Ok(())
@@ -326,7 +292,9 @@ impl History {
     /// in the same order as their inputs.
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
-            Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)?),
+            Some(Stage::Join(lookup)) => {
+                Ok(self.output.memory().add(lookup.insert(row, timestamp)?)?)
+            }
             _ => pass(&mut self.stages, &mut self.output, &row, timestamp),
         }
     }
@@ -338,6 +306,7 @@ impl History {
 
     pub fn advance(&mut self) -> Result<Next> {
         match self.inputs.front_mut().filter(|_| !self.output.is_full()) {
+            None if self.output.release_sorted()? => return Ok(Next::Continue),
             None => return Ok(Next::End),
             Some(Input::Unit) => self.accept_result(Row::new())?,
             Some(Input::Subquery(branches)) => {
@@ -387,18 +356,17 @@ impl History {
                     pass(rest, &mut self.output, &row, timestamp)
                 })?,
                 Stage::Aggregate(groups) => {
-                    self.output.memory.release(groups.bytes);
+                    self.output.memory().release(groups.bytes);
                     groups.finish().try_for_each(|row| pass(rest, &mut self.output, &row, 0))?;
                 }
                 Stage::Rank(numbering) => {
-                    let mut rows = numbering.finish(self.output.memory.clone());
+                    let mut rows = numbering.finish(self.output.memory().clone());
                     rows.try_for_each(|row| pass(rest, &mut self.output, &row, 0))?;
                 }
                 _ => {}
             }
             stages = rest;
         }
-        self.output.finish();
         Ok(())
     }
 
@@ -428,8 +396,8 @@ fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64
             output.interrupter.check()?;
             lookup.join(row, timestamp, |row, timestamp| pass(rest, output, &row, timestamp))
         }
-        Stage::Aggregate(groups) => output.memory.add(groups.add(row, timestamp)?),
-        Stage::Rank(numbering) => numbering.add(row, &output.memory),
+        Stage::Aggregate(groups) => Ok(output.memory().add(groups.add(row, timestamp)?)?),
+        Stage::Rank(numbering) => numbering.add(row, output.memory()),
         Stage::Project(columns) if rest.is_empty() => output.add(eval_all_or_fail(columns, row)?),
         Stage::Project(columns) => pass(rest, output, &eval_all_or_fail(columns, row)?, timestamp),
     }

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::copied::RowKeys;
-use super::operators::{evaluate, holds};
+use super::operators::pipeline::failure;
 use crate::error::{Error, ErrorKind, Result};
 use crate::expr::Expr;
 use crate::expr::eval::Program;
@@ -41,6 +41,10 @@ pub struct RowInput {
 pub struct RowReader {
     rows: RowKeys,
     pub input: RowInput,
+}
+
+fn evaluate(program: &Program, row: &[Value]) -> Result<Value> {
+    program.try_eval(row).map_err(|error| failure(program, error))
 }
 
 /// Two integers of different widths are unequal as values.
@@ -109,7 +113,9 @@ impl RowQuery {
         let mut row = Cow::Borrowed(row);
         for stage in &self.stages {
             match stage {
-                Stage::Filter(condition) if !holds(condition, &row)? => return Ok(None),
+                Stage::Filter(condition) if evaluate(condition, &row)?.as_bool() != Some(true) => {
+                    return Ok(None);
+                }
                 Stage::Filter(_) => {}
                 Stage::Project(columns) => {
                     row = columns

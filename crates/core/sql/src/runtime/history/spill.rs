@@ -67,11 +67,8 @@ pub(super) struct Spill {
     reserved_bytes: usize,
 }
 
-fn failed(cause: impl std::error::Error + Send + Sync + 'static) -> Error {
-    Error::unavailable(format!(
-        "A table does not fit into the query's memory, and its temporary file failed: {cause}"
-    ))
-    .with_cause(cause)
+fn failed(cause: std::io::Error) -> Error {
+    headwater_columns::Error::Spill(cause).into()
 }
 
 impl Spill {

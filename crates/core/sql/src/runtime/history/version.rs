@@ -70,9 +70,9 @@ pub(super) fn write_version(
     match key {
         TableKey::Text(text) => sortable::write_text(text, out),
         TableKey::Columns(values, window) => {
-            values.iter().for_each(|value| write_key(value, out));
+            values.iter().for_each(|value| sortable::write_with_nulls_first(value, out));
             for time in window.iter().flat_map(|window| [window.start, window.end]) {
-                write_key(&time.into(), out);
+                sortable::write_with_nulls_first(&time.into(), out);
             }
         }
     }
@@ -85,20 +85,4 @@ pub(super) fn write_version(
 
     let header = (row_start - key_start) as u64 | (((out.len() - row_start) as u64) << 32);
     out[key_start - HEADER_BYTES..key_start].copy_from_slice(&header.to_le_bytes());
-}
-
-/// Unlike the keys of state stores, these have NULL first, also inside a value.
-pub(super) fn write_key(value: &Value, out: &mut Vec<u8>) {
-    let items: &mut dyn Iterator<Item = &Value> = match value {
-        Value::Null => return out.push(0),
-        Value::Array(items) | Value::Struct(items) => &mut items.iter(),
-        Value::Map(entries) => &mut entries.iter().flat_map(|(key, value)| [key, value]),
-        _ => return sortable::write(value, sortable::ASCENDING, out),
-    };
-
-    for item in items {
-        out.push(2);
-        write_key(item, out);
-    }
-    out.push(1);
 }

@@ -22,7 +22,7 @@ const DESCENDING: Direction = Direction { descending: true, nulls_first: false }
 
 impl AggregateCall {
     /// Removes this function's arguments from the start of a row.
-    pub(crate) fn take_arguments<'a>(&self, row: &mut &'a [Value]) -> &'a [Value] {
+    pub(crate) fn take_arguments<'a, T>(&self, row: &mut &'a [T]) -> &'a [T] {
         let count = match &self.function {
             AggregateFunction::StringAgg(order) | AggregateFunction::ArrayAgg(order) => {
                 2 + order.len()
@@ -219,20 +219,13 @@ impl Accumulator {
         bytes
     }
 
-    /// Adds arguments that are never retracted, so that MIN and MAX keep one value.
+    /// Adds arguments that are never retracted. Returns the memory that this takes.
     pub fn append(&mut self, call: &AggregateCall, args: &[Value]) -> usize {
         // A tree allocates a node for eleven entries at once.
         const NODE_BYTES: usize = 11 * size_of::<(Vec<u8>, Row, i64)>();
 
         let bytes = self.add(call, args, 1);
-        match self.members.len() {
-            1 if bytes > 0 => NODE_BYTES + bytes,
-            2 if call.needs_only_first() => {
-                self.members.pop_last();
-                0
-            }
-            _ => bytes,
-        }
+        if self.members.len() == 1 && bytes > 0 { NODE_BYTES + bytes } else { bytes }
     }
 
     pub fn result(&self, call: &AggregateCall) -> Outcome {

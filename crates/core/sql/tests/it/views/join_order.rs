@@ -1,5 +1,7 @@
 //! The order of the joins of a SELECT, and the conditions that it derives from them.
 
+use std::sync::atomic::Ordering;
+
 use headwater_sql::Planned;
 
 use super::view::{record, select, world};
@@ -23,16 +25,20 @@ fn shop() -> World {
 
 #[test]
 fn the_largest_table_is_not_kept_in_memory_wherever_it_is_written() {
-    const MAX_BYTES: usize = 100_000;
+    const MAX_BYTES: usize = 30_000;
     let query = "(SELECT name, count(*) AS n FROM countries JOIN customers c ON c.country = \
                  countries.id JOIN orders o ON o.customer = c.id GROUP BY name)";
     let mut world = shop();
-    assert!(select(&world, query, MAX_BYTES).unwrap_err().message.contains("bytes of memory"));
+    let rows = [0, 1].map(|id| format!(r#"{{"NAME":"country {id}","N":1000}}"#));
+    let spill_files = |world: &World| {
+        assert_eq!(select(world, query, MAX_BYTES).unwrap(), rows);
+        world.registry.spill_files.swap(0, Ordering::Relaxed)
+    };
+    let as_written = spill_files(&world);
 
     let counts = [("countries", 2), ("customers", 10), ("orders", 20_000)];
     world.row_counts = counts.map(|(topic, count)| (topic.to_owned(), count)).into();
-    let rows = [0, 1].map(|id| format!(r#"{{"NAME":"country {id}","N":1000}}"#));
-    assert_eq!(select(&world, query, MAX_BYTES).unwrap(), rows);
+    assert_eq!(spill_files(&world), as_written - 1);
 }
 
 #[test]

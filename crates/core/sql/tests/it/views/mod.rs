@@ -1,6 +1,7 @@
 //! Tests of materialized views, most of which compare them with PostgreSQL.
 
 mod addresses_and_ranges;
+mod batches;
 mod captured;
 mod clock;
 mod collations;

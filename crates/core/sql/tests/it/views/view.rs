@@ -150,10 +150,11 @@ pub fn record(key: impl ToString, value: Option<&str>) -> RawRecord {
 /// Runs a history query over the topics of `world`, and returns its rows as JSON objects.
 pub fn select(world: &World, query: &str, max_bytes: usize) -> Result<Vec<String>, Error> {
     let Planned::Select(select) = world.plan(query)? else { panic!("it is no SELECT") };
-    let mut run = Run::new(&select, &world.host, max_bytes)?;
+    let (mut run, mut rows) = (Run::new(&select, &world.host, max_bytes)?, Vec::new());
     while let next = run.advance()?
         && next != Next::End
     {
+        rows.extend(run.take_rows());
         let Next::Read(input) = next else { continue };
         for RawRecord { key, value, .. } in
             &world.topics[&select.inputs[input].source.topic].records
@@ -168,7 +169,7 @@ pub fn select(world: &World, query: &str, max_bytes: usize) -> Result<Vec<String
     }
 
     let ty = Type::Struct(select.columns.clone());
-    let rows = run.take_rows().into_iter().map(|row| {
+    let rows = rows.into_iter().chain(run.take_rows()).map(|row| {
         let mut json = Vec::new();
         write_json(&Value::structure(row.values), &ty, JsonStyle::Result, &mut json);
         String::from_utf8(json).expect("JSON")

@@ -1,50 +1,100 @@
-//! Decodes a batch of a scan from the columns that its blocks keep. The first query that needs a
-//! column decodes the records, and leaves that column for the others.
+//! Decodes the batches of a scan from the columns that their segments keep. The first query that
+//! needs a column decodes the records, and leaves that column for the others.
 
-use bytes::Bytes;
-use headwater_sql::{ColumnEncoder, CopiedRow, Decoded, InputDecoder};
-use headwater_table_copy::{Batch, Block, ColumnId, Page, Result};
+use std::ops::Range;
+use std::sync::{Arc, Mutex};
+
+use headwater_sql::{CopiedColumns, CopiedRows, Decoded, InputDecoder};
+use headwater_table_copy::{Batch, ColumnId, Records, Result, Segment};
+
+use crate::mutex::lock;
 
 enum Contents {
-    Columns(Vec<Bytes>),
-    Records(Page),
+    Columns(CopiedColumns),
+    Records(Records),
 }
 
-fn contents<'a>(
-    block: &Block,
-    ids: &[ColumnId],
-    encoder: impl FnOnce() -> Option<&'a ColumnEncoder<'a>>,
-) -> Result<Contents> {
-    if ids.is_empty() || !block.keeps_columns() {
-        return block.records().map(Contents::Records);
-    }
-
-    let kept = ids.iter().map_while(|id| block.column(*id).transpose());
-    let kept = kept.collect::<Result<Vec<_>>>()?;
-    if kept.len() == ids.len() {
-        return Ok(Contents::Columns(kept));
-    }
-
-    let records = block.records()?;
-    let encoded = encoder().and_then(|it| it.encode(&Vec::from_iter(records.iter())));
-    let Some(chunks) = encoded else { return Ok(Contents::Records(records)) };
-    ids.iter().zip(&chunks).for_each(|(id, chunk)| block.keep_column(*id, chunk));
-    Ok(Contents::Columns(chunks.into_iter().map(Bytes::from).collect()))
+/// A segment of a small run spans many batches, which read it only once.
+struct SharedSegment {
+    segment: Segment,
+    contents: Mutex<Option<Arc<Contents>>>,
 }
 
-/// `ids` are those of the decoder's columns, if it has any.
-pub(super) fn decode(decoder: &InputDecoder, ids: &[ColumnId], batch: &Batch) -> Result<Decoded> {
-    // Without an encoder the query reads the records, and reports what is wrong.
-    let encoder = std::cell::LazyCell::new(|| decoder.columns()?.encoder().ok());
-    let blocks = batch.blocks.iter().map(|block| contents(block, ids, || encoder.as_ref()));
-    let blocks = blocks.collect::<Result<Vec<_>>>()?;
+struct Reading {
+    decoder: Arc<InputDecoder>,
+    /// Those of the decoder's columns, if it has any.
+    ids: Vec<ColumnId>,
+}
 
-    let chunks = Vec::from_iter(blocks.iter().map(|contents| match contents {
-        Contents::Columns(chunks) => chunks.iter().map(|chunk| &chunk[..]).collect(),
-        Contents::Records(_) => Vec::new(),
-    }));
-    Ok(decoder.decode_copied(batch.rows.iter().map(|&(block, row)| match &blocks[block] {
-        Contents::Columns(_) => CopiedRow::Columns(&chunks[block], row),
-        Contents::Records(records) => CopiedRow::Record(records.get(row)),
-    })))
+impl Reading {
+    fn read(&self, segment: &Segment) -> Result<Contents> {
+        let Some(columns) = self.decoder.columns().filter(|_| segment.keeps_columns()) else {
+            return segment.records().map(Contents::Records);
+        };
+
+        let kept = self.ids.iter().map_while(|id| segment.column(*id).transpose());
+        let kept = kept.collect::<Result<Vec<_>>>()?;
+        if kept.len() == self.ids.len() {
+            return Ok(Contents::Columns(CopiedColumns::new(kept)));
+        }
+
+        // Without chunks the query reads the records, and reports what is wrong.
+        let records = segment.records()?;
+        let encoded = columns.encoder().ok().and_then(|it| it.encode(records.iter()));
+        let Some(chunks) = encoded else { return Ok(Contents::Records(records)) };
+        self.ids.iter().zip(&chunks).for_each(|(id, chunk)| segment.keep_column(*id, chunk));
+        Ok(Contents::Columns(CopiedColumns::new(chunks)))
+    }
+
+    fn decode(
+        &self,
+        segments: &[Arc<SharedSegment>],
+        rows: Vec<(usize, Range<usize>)>,
+    ) -> Result<Decoded> {
+        let contents = segments.iter().map(|shared| match &mut *lock(&shared.contents) {
+            Some(contents) => Ok(Arc::clone(contents)),
+            none => Ok(Arc::clone(none.insert(self.read(&shared.segment)?.into()))),
+        });
+        let contents = contents.collect::<Result<Vec<_>>>()?;
+
+        let parts = rows.into_iter().flat_map(|(segment, rows)| {
+            let contents = &*contents[segment];
+            let step = if let Contents::Columns(_) = contents { rows.len() } else { 1 };
+            rows.step_by(step).map(move |start| match contents {
+                Contents::Columns(columns) => CopiedRows::Columns(columns, start..start + step),
+                Contents::Records(records) => CopiedRows::Record(records.get(start)),
+            })
+        });
+        Ok(self.decoder.decode_copied(parts))
+    }
+}
+
+pub(super) struct BatchDecoder {
+    reading: Arc<Reading>,
+    /// The latest segment of each run.
+    latest: Vec<Arc<SharedSegment>>,
+}
+
+impl BatchDecoder {
+    pub(super) fn new(decoder: Arc<InputDecoder>) -> BatchDecoder {
+        let ids = decoder.columns().map(|it| it.ids()).unwrap_or_default();
+        BatchDecoder { reading: Arc::new(Reading { decoder, ids }), latest: Vec::new() }
+    }
+
+    fn shared(&mut self, segment: Segment) -> Arc<SharedSegment> {
+        if let Some(known) = self.latest.iter().find(|it| it.segment.id == segment.id) {
+            return Arc::clone(known);
+        }
+        self.latest.retain(|it| it.segment.id.0 != segment.id.0);
+        let shared = Arc::new(SharedSegment { segment, contents: Mutex::default() });
+        self.latest.push(Arc::clone(&shared));
+        shared
+    }
+
+    /// The work on the next batch, which any thread can do.
+    pub(super) fn job(&mut self, batch: Batch) -> impl FnOnce() -> Result<Decoded> + use<> {
+        let segments = Vec::from_iter(batch.segments.into_iter().map(|it| self.shared(it)));
+        let reading = Arc::clone(&self.reading);
+        move || reading.decode(&segments, batch.rows)
+    }
 }

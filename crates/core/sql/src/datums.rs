@@ -1,0 +1,96 @@
+//! Converts between values and the columns of a batch. No conversion loses anything.
+//!
+//! An array, a map, a struct or a large decimal is in a column as its sort key and its internal
+//! format.
+
+use bigdecimal::num_bigint::Sign;
+use headwater_columns::{Batch, BatchBuilder, Builder, Column, Datum, Kind, write_decimal_key};
+
+use crate::decimal::Decimal;
+use crate::format::internal::{Input, write_value};
+use crate::sortable;
+use crate::value::{Row, Value};
+
+/// `buffer` must be empty.
+#[inline]
+fn datum<'a>(value: &'a Value, buffer: &'a mut Vec<u8>) -> Datum<'a> {
+    match value {
+        Value::Null => Datum::Null,
+        Value::Boolean(value) => Datum::Number(Kind::Boolean, (*value).into()),
+        Value::Integer(number) => Datum::Number(Kind::Integer, (*number).into()),
+        Value::BigInt(number) => Datum::Number(Kind::BigInt, *number),
+        Value::Double(number) => Datum::Number(Kind::Double, number.to_bits().cast_signed()),
+        Value::Date(days) => Datum::Number(Kind::Date, (*days).into()),
+        Value::Time(ms) => Datum::Number(Kind::Time, (*ms).into()),
+        Value::Timestamp(time) => Datum::Number(Kind::Timestamp, *time),
+        Value::String(text) => Datum::Bytes(Kind::Text, text.as_bytes()),
+        Value::Bytes(bytes) => Datum::Bytes(Kind::Bytes, bytes),
+        Value::Decimal(number) if let Some((digits, places, scale)) = number.to_slot() => {
+            Datum::Number(Kind::Decimal { places, scale }, digits)
+        }
+        _ => other(value, buffer),
+    }
+}
+
+fn other<'a>(value: &Value, buffer: &'a mut Vec<u8>) -> Datum<'a> {
+    if let Some(number) = value.as_decimal() {
+        let (unscaled, scale) = number.as_bigint_and_scale();
+        let (sign, digits) = unscaled.to_radix_be(10);
+        write_decimal_key(sign == Sign::Minus, &digits, scale, buffer);
+    } else {
+        sortable::write_with_nulls_first(value, buffer);
+    }
+
+    let key_length = buffer.len();
+    write_value(value, buffer);
+    Datum::other(buffer, key_length)
+}
+
+#[inline]
+pub(crate) fn value(datum: Datum<'_>) -> Value {
+    match datum {
+        Datum::Null => Value::Null,
+        Datum::Number(Kind::Boolean, slot) => Value::Boolean(slot != 0),
+        Datum::Number(Kind::Integer, slot) => Value::Integer(slot as i32),
+        Datum::Number(Kind::Double, slot) => Value::Double(f64::from_bits(slot.cast_unsigned())),
+        Datum::Number(Kind::Date, slot) => Value::Date(slot as i32),
+        Datum::Number(Kind::Time, slot) => Value::Time(slot as i32),
+        Datum::Number(Kind::Timestamp, slot) => Value::Timestamp(slot),
+        Datum::Number(Kind::Decimal { places, scale }, slot) => {
+            Value::Decimal(Decimal::from_digits(slot.into(), places, scale))
+        }
+        Datum::Number(_, slot) => Value::BigInt(slot),
+        Datum::Bytes(Kind::Text, text) => str::from_utf8(text).expect("a text is UTF-8").into(),
+        Datum::Bytes(Kind::Other, bytes) => {
+            Input(Datum::parts_of_other(bytes).1).value(0).expect("this process has written it")
+        }
+        Datum::Bytes(_, bytes) => bytes.into(),
+    }
+}
+
+#[inline]
+pub(crate) fn push(column: &mut Builder, value: &Value) {
+    column.push(datum(value, &mut Vec::new()));
+}
+
+pub(crate) fn column<'a>(values: impl IntoIterator<Item = &'a Value>) -> Column {
+    let mut column = Builder::default();
+    values.into_iter().for_each(|value| push(&mut column, value));
+    column.finish()
+}
+
+pub(crate) fn repeated(value: &Value, len: usize) -> Column {
+    Column::repeated(datum(value, &mut Vec::new()), len)
+}
+
+#[inline]
+pub(crate) fn push_row<'a>(
+    batch: &mut BatchBuilder,
+    row: impl ExactSizeIterator<Item = &'a Value>,
+) {
+    batch.next_row(row.len()).iter_mut().zip(row).for_each(|(column, value)| push(column, value));
+}
+
+pub(crate) fn row(batch: &Batch, index: usize) -> Row {
+    batch.columns.iter().map(|column| value(column.get(index))).collect()
+}
