@@ -7,7 +7,7 @@
 //! (`waiters.rs`), and reports to the fetch sessions that skip it while it is idle (`watches.rs`).
 //!
 //! One briefly held lock protects all mutable state. If the log directory is slow, appends are
-//! queued, and an I/O thread runs them in arrival order (`append.rs`).
+//! queued, and an I/O thread runs them in arrival order (`queue.rs`).
 //!
 //! The high watermark is the log's durable offset in disk mode, and its end offset in memory mode.
 //! In a replicated partition it never exceeds the offset that the leader has committed.
@@ -26,6 +26,7 @@ mod leader;
 mod lifecycle;
 mod loss;
 mod moving;
+mod queue;
 mod read;
 mod rebuild;
 mod refetch;
@@ -60,9 +61,7 @@ use crate::committer::{SyncLock, SyncState};
 use crate::log_directory::LogDirectory;
 
 pub use crate::checkpoints::Stopped;
-pub use append::{
-    Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceOptions, Refused,
-};
+pub use append::{Acks, AppendResult, Appended, PendingAppend, ProduceOptions, Refused};
 pub use copied_offsets::CopiedOffsets;
 pub use counts::{Counts, PartitionStats};
 pub use follow_error::{Corruption, FollowError, Unavailable};
@@ -72,6 +71,7 @@ pub use integrity::SegmentScrub;
 pub use keys::{KeyRead, KeyReadRequest};
 pub use leader::EligibleBrokers;
 pub use moving::{Copied, Swapped};
+pub use queue::DeferredAppends;
 pub use read::{FetchBound, NotCached, Offsets, PartitionRead, ReadRequest, TimestampMatch};
 pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
@@ -83,10 +83,10 @@ pub use transactions::{TransactionalBatch, Verification};
 pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
 pub use watches::{IdleFetch, Watch, WatchLink, Watcher};
 
-use append::AppendQueue;
 use handover::Handover;
 use integrity::Stalls;
 use leader::LeaderState;
+use queue::AppendQueue;
 use rebuild::Rebuilds;
 use refetch::Reconciliation;
 use rejoin::Rejoin;

@@ -10,8 +10,6 @@ use std::sync::Arc;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::{Log, LogError, LogPrefix, ReadError, ReadMode, ReadPlan, Verification};
 use headwater_replica::LogEnd;
-use headwater_runtime::Runtime;
-use headwater_runtime::sync::lock;
 
 use super::{Partition, State};
 use crate::committer::SyncState;
@@ -139,21 +137,6 @@ impl Partition {
     /// The log's [`Log::expired_to`], which a future replica inherits.
     pub(crate) fn stored_expired_to(&self) -> Offset {
         self.state().log.expired_to()
-    }
-
-    /// Pauses appends until [`Partition::resume_appends`]. Returns false if they are already paused
-    /// or the append queue is busy.
-    #[must_use]
-    pub fn pause_appends(&self) -> bool {
-        let mut queue = lock(&self.queue);
-        !std::mem::replace(&mut queue.worker_running, true)
-    }
-
-    /// Resumes appends, and runs the queued ones on an I/O thread.
-    pub fn resume_appends(self: &Arc<Self>, runtime: &Runtime) {
-        let partition = Arc::clone(self);
-        let runtime = runtime.clone();
-        self.directory().io.submit_now(Box::new(move || partition.run_append_queue(&runtime)));
     }
 
     /// Returns true if the log has no running or pending sync. As a side effect, expedites a
