@@ -21,9 +21,11 @@ pub(super) const ROWS: &[Row] = &[
         others: &["twox-hash", "crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
     },
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
+    // A mark names a key by its SipHash.
+    Row { folder: "crates/core/key-marks", ours: &["base", "records"], others: &["siphasher"] },
     Row {
         folder: "crates/core/log",
-        ours: &["base", "protocol", "records", "disk"],
+        ours: &["base", "protocol", "records", "disk", "key-marks"],
         others: &["siphasher", "thiserror"],
     },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
@@ -205,7 +207,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/shell/storage",
-        ours: &["base", "records", "log", "metadata", "replica", "runtime"],
+        ours: &["base", "records", "key-marks", "log", "metadata", "replica", "runtime"],
         others: &["arc-swap", "thiserror", "tracing"],
     },
     Row {
@@ -257,6 +259,7 @@ pub(super) const ROWS: &[Row] = &[
             "base",
             "protocol",
             "records",
+            "key-marks",
             "log",
             "raft",
             "replica",

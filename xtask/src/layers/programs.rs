@@ -21,6 +21,8 @@ pub(super) const ROWS: &[Row] = &[
             "remote",
             "broker",
             "client",
+            "key-marks",
+            "operations",
         ],
         others: &["clap", "tracing", "tracing-subscriber"],
     },

@@ -1,7 +1,7 @@
 //! The rules of the topic setting `headwater.key.versions`, which Kafka does not have.
 //!
 //! A key's version is in its last record, in the partition that its hash selects. So the controller
-//! refuses what would delete that record or move the key, and nodes that would not check versions.
+//! refuses what would move that record or the key, and nodes that would not check versions.
 //! Tools that manage topics remove the settings that they do not know, so versions stay enabled
 //! until a request sets the value `false`.
 
@@ -92,18 +92,9 @@ impl Controller {
         }
         if remote::is_tiered(after) {
             return refuse(
-                "cannot be combined with remote.storage.enable=true, because each replica reads \
-                 the versions from its local log.",
+                "cannot be combined with remote.storage.enable=true, because reads by key and \
+                 erasure need each replica's local log.",
             );
-        }
-        for name in RETENTION_SETTINGS {
-            if after.get(name).is_some_and(|it| !it.trim().parse().is_ok_and(|it: i64| it < 0)) {
-                return refuse(&format!(
-                    "needs {name}=-1, because a key would lose its version with its last record. \
-                     To remove only the earlier records of each key, set cleanup.policy=compact \
-                     and min.compaction.lag.ms."
-                ));
-            }
         }
 
         let before = self.state.image.configs.value(&ConfigResource::topic(topic), SETTING);

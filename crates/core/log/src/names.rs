@@ -98,6 +98,9 @@ pub const COMPACTED: &str = "headwater-compacted";
 /// The file in a partition directory with the offset after the last tombstone or transaction marker
 /// that has expired. Apache Kafka ignores it.
 pub const EXPIRED: &str = "headwater-expired";
+/// The file in a partition directory with the end of the marks whose erasures have been carried out
+/// there. Apache Kafka ignores it.
+pub const ERASED: &str = "headwater-erased";
 /// The name of the manifest file, which lists a log's segments. The `.cleaned` suffix makes Apache
 /// Kafka delete it when it opens the log, so it cannot become stale. Recovery discards `.swap`
 /// files from a `.cleaned` file's offset on, so the name uses the maximum offset.

@@ -19,8 +19,8 @@ use headwater_base::Offset;
 use crate::disk::Disk;
 use crate::error::LogError;
 use crate::names::{
-    COMPACTED, EXPIRED, FileKind, LEADER_EPOCH_CHECKPOINT, MANIFEST, PARTITION_METADATA, Stage,
-    parse_file_name,
+    COMPACTED, ERASED, EXPIRED, FileKind, LEADER_EPOCH_CHECKPOINT, MANIFEST, PARTITION_METADATA,
+    Stage, parse_file_name,
 };
 use crate::segment::scan::BatchScan;
 
@@ -135,8 +135,15 @@ impl PartitionDirectory<'_> {
             None => {
                 let temporary = name.strip_suffix(".tmp");
                 temporary.is_some_and(|name| {
-                    [LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, COMPACTED, EXPIRED, MANIFEST]
-                        .contains(&name)
+                    [
+                        LEADER_EPOCH_CHECKPOINT,
+                        PARTITION_METADATA,
+                        COMPACTED,
+                        EXPIRED,
+                        ERASED,
+                        MANIFEST,
+                    ]
+                    .contains(&name)
                         || matches!(parse_file_name(name), Some((_, FileKind::Log, Stage::Final)))
                 })
             }

@@ -207,6 +207,12 @@ pub struct Window {
     places: Vec<BatchPlace>,
 }
 
+impl AsRef<[u8]> for Window {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
 impl Window {
     #[must_use]
     pub fn end_offset(&self) -> Offset {

@@ -22,6 +22,8 @@ const FILES_REST: Duration = Duration::from_millis(100);
 const LIST_REST: Duration = Duration::from_millis(100);
 /// How often a log directory whose disk is full is checked for free space.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// How long one partition may take in a round of retention to keep the versions of its keys.
+const KEEP_VERSIONS_TIMEOUT: Duration = Duration::from_secs(300);
 /// An open file limit below this causes a warning at startup.
 const FEW_FILES: u64 = 10_000;
 
@@ -60,6 +62,8 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     let interval = Duration::from_millis(config.log_retention_check_interval_ms());
     let retention = retention(Arc::clone(storage), delay, interval);
     tasks.push(runtime.spawn_local("retention", retention));
+    let keep = keep_key_versions(Arc::clone(storage), delay, interval);
+    tasks.push(runtime.spawn_local("keep key versions", keep));
 
     let interval = Duration::from_millis(config.producer_id_expiration_check_interval_ms().max(1));
     tasks.push(
@@ -285,6 +289,34 @@ async fn retention(storage: Arc<Storage>, delay: Duration, interval: Duration) {
             retain(&storage, directory, partitions_in(&storage, directory)).await;
         }
         storage.runtime.sleep(interval).await;
+    }
+}
+
+/// Periodically applies retention to the logs with key versions that this node leads. Their keys'
+/// versions must be written again first, which other logs must not wait for.
+async fn keep_key_versions(storage: Arc<Storage>, delay: Duration, interval: Duration) {
+    let runtime = &storage.runtime;
+    runtime.sleep(delay).await;
+    loop {
+        let led = storage.partitions.all().into_iter();
+        for partition in led.filter(|it| it.has_key_versions() && it.leads()) {
+            let (log, now_ms) = (Arc::clone(&partition), runtime.wall_clock_ms());
+            let directory = partition.directory();
+            let Some(end) = directory.background.run(move || log.expired_end(now_ms)).await else {
+                continue;
+            };
+
+            // After an error or the timeout, the next round continues.
+            let deadline = runtime.now() + KEEP_VERSIONS_TIMEOUT;
+            if let Err(code) = partition.keep_versions(runtime, end, deadline).await {
+                tracing::info!(
+                    partition = %partition.name, code = code.name(),
+                    "retention waits until the versions of the expired keys are committed"
+                );
+            }
+            retain(&storage, &partition.directory(), vec![partition]).await;
+        }
+        runtime.sleep(interval).await;
     }
 }
 

@@ -11,6 +11,7 @@ use headwater_base::config::node::{JournalConfig, JournalMode, NodeConfig};
 use headwater_log::LogError;
 use headwater_log::disk::{Disk, OpenMode};
 use headwater_log::journal::{self, Journal, JournalLimits};
+use headwater_runtime::Runtime;
 
 use crate::Storage;
 use crate::committer::JournalState;
@@ -127,6 +128,31 @@ fn reset(storage: &Storage, directory: &Arc<LogDirectory>, salt: u64) -> Result<
     let is_reset = shared.with(|it| it.reset(salt)).unwrap_or(Ok(false))?;
     shared.set_accepting(is_reset);
     Ok(is_reset)
+}
+
+/// Empties the journal early, and waits until its file has none of its present bytes. Returns false
+/// if the directory has failed.
+pub(crate) async fn erase(runtime: &Runtime, directory: &Arc<LogDirectory>) -> bool {
+    let mut is_demanded = false;
+    while directory.failure().is_none() {
+        let shared = Arc::clone(directory);
+        let is_due = move || {
+            shared.committer.journal.with(|journal| {
+                if !is_demanded {
+                    journal.demand_erasure();
+                }
+                journal.is_erasure_due()
+            })
+        };
+        if directory.background.run(is_due).await != Some(true) {
+            return true;
+        }
+
+        is_demanded = true;
+        directory.committer.journal.filled.notify_one();
+        runtime.sleep(RETRY_DELAY).await;
+    }
+    false
 }
 
 /// Removes the journal after the logs were closed, so that other brokers can open the directory.

@@ -5,7 +5,7 @@
 //! append    partition: check the batch (no lock) → sequence, offsets, one write (lock) → committer syncs → high watermark
 //! read      partition: plan (lock) → look into indexes and headers (no lock) → a range of a file
 //! metadata  replicas: logs are opened, led, reconfigured and deleted
-//! periodic  housekeeping: checkpoints, retention; cleaner: compaction; scrub: damage; moves: from one directory to another
+//! periodic  housekeeping: checkpoints, retention; cleaner: compaction, erasures; scrub: damage; moves: from one directory to another
 //! ```
 //!
 //! Invariants
@@ -20,6 +20,7 @@
 //! `runtime` crate for the operating system and the executor, and the `log` crate for file formats.
 
 mod boot;
+pub mod buffer_file;
 pub mod checkpoints;
 pub mod cleaner;
 pub mod committer;
@@ -124,6 +125,10 @@ impl Storage {
         for directory in self.data.all().filter(|it| it.committer.journal.is_enabled()) {
             let maintain = journal::maintain(Arc::clone(self), Arc::clone(directory));
             tasks.push(self.runtime.spawn_local("journal", maintain));
+        }
+        for directory in self.data.all() {
+            let erase = cleaner::erasures::run(Arc::clone(self), Arc::clone(directory));
+            tasks.push(self.runtime.spawn_local("erasures", erase));
         }
         if config.cleaner().enable {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));

@@ -78,6 +78,9 @@ pub struct LogDirectory {
     pub tiered_bytes: Counter,
     /// Notified when the disk fills up or damage is found. Supports a single waiter.
     pub impaired: Notify,
+    /// Notified when a log with key versions may have a new mark of an erasure. Supports a single
+    /// waiter.
+    pub(crate) keys_changed: Notify,
     replicas: AtomicUsize,
     unrecovered: Mutex<BTreeSet<TopicPartition>>,
     pub(crate) room: DiskReserve,
@@ -118,6 +121,7 @@ impl LogDirectory {
             appended_bytes: Counter::default(),
             tiered_bytes: Counter::default(),
             impaired: Notify::new(),
+            keys_changed: Notify::new(),
             replicas: AtomicUsize::new(0),
             filled: watch::channel(()).0,
             unrecovered: Mutex::default(),

@@ -99,21 +99,15 @@ fn add_partition(world: &mut World) -> i16 {
 }
 
 #[test]
-fn no_setting_may_delete_the_last_record_of_a_key() {
+fn retention_is_unlimited_unless_it_is_set_and_tiers_are_refused() {
     let mut world = world();
-    for (name, value, advice) in [
-        ("retention.ms", "5", "needs retention.ms=-1"),
-        ("retention.bytes", "0", "needs retention.bytes=-1"),
-        ("remote.storage.enable", "true", "cannot be combined with remote.storage.enable"),
-    ] {
-        let refusal = create(&mut world, "t", &[ON, (name, value)]).unwrap_err();
-        assert!(refusal.contains(advice), "{refusal}");
-    }
+    let refusal = create(&mut world, "t", &[ON, ("remote.storage.enable", "true")]).unwrap_err();
+    assert!(refusal.contains("cannot be combined with remote.storage.enable"), "{refusal}");
     assert!(create(&mut world, "__consumer_offsets", &[ON]).unwrap_err().contains("internal"));
 
     let stored = create(&mut world, "t", &[ON]).unwrap();
     assert_eq!(stored, ["headwater.key.versions=true", "retention.bytes=-1", "retention.ms=-1"]);
-    assert!(alter(&mut world, "retention.ms", Some("5")).is_err());
+    assert_eq!(alter(&mut world, "retention.ms", Some("5")).unwrap(), ["retention.ms=5"]);
     assert!(alter(&mut world, "remote.storage.enable", Some("true")).is_err());
     assert_eq!(alter(&mut world, "retention.ms", None).unwrap(), ["retention.ms=-1"]);
     assert!(alter(&mut world, "cleanup.policy", Some("compact")).is_ok());

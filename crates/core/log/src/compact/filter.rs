@@ -11,9 +11,11 @@
 //! for their key or are beyond the offset map's range. A tombstone, or the marker of a transaction
 //! with no remaining records, gets a delete horizon when first seen. The horizon is written into
 //! its batch, and only a compaction at or after that time drops it (KIP-534). An unlimited
-//! `delete.retention.ms` neither sets nor applies horizons, so that it can be lowered again.
+//! `delete.retention.ms` neither sets nor applies horizons, so that it can be lowered again. The
+//! [marks of keys](Mark) are always retained.
 
 use headwater_base::Offset;
+use headwater_key_marks::Mark;
 use headwater_records::{
     BatchBuilder, BatchOptions, BatchView, Header, Record, RecordsError, Scratch, empty_batch,
 };
@@ -43,7 +45,6 @@ pub(super) struct Rules<'a> {
 pub(super) struct Workspace {
     pub(super) scratch: Scratch,
     pub(super) space: Vec<u8>,
-    kept: Vec<bool>,
 }
 
 /// Record counts of a batch before and after filtering.
@@ -57,16 +58,56 @@ pub(super) struct Counts {
     pub(super) expired: u64,
 }
 
-impl Rules<'_> {
-    /// Whether the batch must be retained to preserve its producer's state.
-    fn is_last_of_producer(&self, batch: &BatchView<'_>) -> bool {
-        let last = self.producers.get(&batch.producer_id).filter(|_| batch.has_producer_id());
-        last.is_some_and(|last| match last.last_data_offset {
-            Some(offset) => batch.last_offset() == offset,
-            None => batch.is_control() && batch.producer_epoch == last.epoch,
-        })
-    }
+/// Whether the batch must be retained to preserve its producer's state.
+pub(super) fn is_last_of_producer(producers: &LastRecords, batch: &BatchView<'_>) -> bool {
+    let last = producers.get(&batch.producer_id).filter(|_| batch.has_producer_id());
+    last.is_some_and(|last| match last.last_data_offset {
+        Some(offset) => batch.last_offset() == offset,
+        None => batch.is_control() && batch.producer_epoch == last.epoch,
+    })
+}
 
+/// The records of a batch, whose offsets must increase and be the batch's.
+pub(super) fn checked_records<'a>(
+    batch: &BatchView<'a>,
+    scratch: &mut Scratch,
+    space: &'a mut Vec<u8>,
+) -> Result<Vec<Record<'a>>, RecordsError> {
+    let mut before = -1;
+    let check = |(record, index): (Result<Record<'a>, RecordsError>, i32)| {
+        let record = record?;
+        let delta = record.offset - batch.base_offset;
+        if delta <= std::mem::replace(&mut before, delta) || delta > batch.last_offset_delta.into()
+        {
+            return Err(RecordsError::Malformed {
+                index,
+                what: "an offset that is not the batch's",
+            });
+        }
+        Ok(record)
+    };
+    batch.records(scratch, space, RECORDS_LIMIT)?.zip(0..).map(check).collect()
+}
+
+/// Builds a batch again with some of its records. It keeps its range of offsets, unless it has none.
+pub(super) fn with_records(
+    batch: &BatchView<'_>,
+    options: BatchOptions,
+    records: &[Record<'_>],
+) -> Vec<u8> {
+    let mut builder = BatchBuilder::new(options);
+    let mut headers: Vec<Header<'_>> = Vec::new();
+    for record in records {
+        headers.clear();
+        headers.extend(record.headers());
+        let delta = (record.offset - batch.base_offset) as i32;
+        builder.append_at(delta, record.timestamp, record.key, record.value, &headers);
+    }
+    builder.end_at(batch.last_offset_delta);
+    builder.build()
+}
+
+impl Rules<'_> {
     fn expires_tombstones(&self) -> bool {
         self.delete_retention_ms < i64::MAX
     }
@@ -79,7 +120,10 @@ impl Rules<'_> {
     }
 
     fn keeps(&self, batch: &BatchView<'_>, record: &Record<'_>, counts: &mut Counts) -> bool {
-        if batch.is_control() || record.offset > self.map.latest_offset() {
+        if batch.is_control()
+            || record.offset > self.map.latest_offset()
+            || Mark::of(record).is_some()
+        {
             return true;
         }
         let Some(key) = record.key else {
@@ -102,7 +146,7 @@ impl Rules<'_> {
         out: &mut Vec<u8>,
     ) -> Result<Counts, RecordsError> {
         let discard = if batch.is_control() { decided && self.is_expired(batch) } else { decided };
-        let keep_empty = self.is_last_of_producer(batch)
+        let keep_empty = is_last_of_producer(self.producers, batch)
             || batch.next_offset() == self.first_uncleanable
             || (self.keeps_accepted_losses && is_accepted_loss(batch.header()));
 
@@ -116,32 +160,11 @@ impl Rules<'_> {
             return Ok(counts);
         }
 
-        let Workspace { scratch, space, kept } = workspace;
-        let records = batch.records(scratch, space, RECORDS_LIMIT)?;
-
-        kept.clear();
-        let mut tombstones = false;
-        let mut before = -1;
-
-        for record in records.clone() {
-            let record = record?;
-            let delta = record.offset - batch.base_offset;
-            if delta <= before || delta > i64::from(batch.last_offset_delta) {
-                let index = kept.len() as i32;
-                return Err(RecordsError::Malformed {
-                    index,
-                    what: "an offset that is not the batch's",
-                });
-            }
-            before = delta;
-
-            let keep = self.keeps(batch, &record, &mut counts);
-            tombstones |= keep && record.value.is_none();
-            counts.retained += u64::from(keep);
-            kept.push(keep);
-        }
-
-        counts.read = kept.len() as u64;
+        let Workspace { scratch, space } = workspace;
+        let mut records = checked_records(batch, scratch, space)?;
+        counts.read = records.len() as u64;
+        records.retain(|record| self.keeps(batch, record, &mut counts));
+        counts.retained = records.len() as u64;
         if counts.retained == 0 {
             if keep_empty {
                 out.extend(empty_batch(batch.header()));
@@ -149,7 +172,7 @@ impl Rules<'_> {
             return Ok(counts);
         }
 
-        let marks = tombstones || (batch.is_control() && decided);
+        let marks = records.iter().any(|it| it.value.is_none()) || (batch.is_control() && decided);
         let mut options = BatchOptions::of(batch.header());
         if marks && self.expires_tombstones() && options.delete_horizon_ms.is_none() {
             options.delete_horizon_ms = Some(self.now_ms.saturating_add(self.delete_retention_ms));
@@ -158,18 +181,7 @@ impl Rules<'_> {
             return Ok(counts);
         }
 
-        let mut builder = BatchBuilder::new(options);
-        let mut headers: Vec<Header<'_>> = Vec::new();
-        for (record, _) in records.zip(kept.iter()).filter(|(_, keep)| **keep) {
-            let record = record?;
-            headers.clear();
-            headers.extend(record.headers());
-            let delta = (record.offset - batch.base_offset) as i32;
-            builder.append_at(delta, record.timestamp, record.key, record.value, &headers);
-        }
-        builder.end_at(batch.last_offset_delta);
-        out.extend(builder.build());
-
+        out.extend(with_records(batch, options, &records));
         Ok(counts)
     }
 }

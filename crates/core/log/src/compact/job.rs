@@ -21,7 +21,7 @@ use super::keys::{KeyPass, Walk, control_kind};
 use super::offset_map::OffsetMap;
 use super::swap::Replacement;
 use super::transactions::CleanedTransactions;
-use super::{Cleanable, LastRecords, LogView};
+use super::{Cleanable, Erasure, LastRecords, LogView};
 use crate::disk::Disk;
 use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
@@ -98,10 +98,13 @@ struct Copying {
     unsynced: u64,
     /// The offset after the last batch that has lost an expired tombstone or marker.
     expired_to: Offset,
+    has_removed: bool,
 }
 
 enum Phase {
     Keys(Box<KeyPass>),
+    /// An erasure has yet to choose its segments.
+    Select,
     Groups,
     Copy(Box<Copying>),
     Over,
@@ -118,6 +121,9 @@ pub struct Compaction {
     delete_retention_ms: i64,
     keeps_tombstones_from: Offset,
     keeps_accepted_losses: bool,
+    erasure: Option<Erasure>,
+    /// Whether retention goes by the age of segments.
+    has_time_limit: bool,
     range: Cleanable,
     limits: CompactionLimits,
     now_ms: i64,
@@ -159,6 +165,8 @@ impl Compaction {
             delete_retention_ms: config.delete_retention_ms,
             keeps_tombstones_from: Offset(i64::MAX),
             keeps_accepted_losses: false,
+            erasure: None,
+            has_time_limit: config.retention_ms >= 0,
             range,
             limits,
             now_ms,
@@ -182,6 +190,12 @@ impl Compaction {
         self.keeps_accepted_losses = true;
     }
 
+    /// Removes only erased records, from the closed segments below the range's end. The outcome's
+    /// first dirty offset then has no meaning.
+    pub fn erase(&mut self, erasure: Erasure) {
+        (self.erasure, self.phase) = (Some(erasure), Phase::Select);
+    }
+
     /// The byte and record counts of the compaction so far.
     #[must_use]
     pub fn statistics(&self) -> Statistics {
@@ -198,6 +212,7 @@ impl Compaction {
     pub fn step(&mut self, view: &dyn LogView) -> Result<Step, LogError> {
         match std::mem::replace(&mut self.phase, Phase::Over) {
             Phase::Keys(pass) => self.read_keys(pass),
+            Phase::Select => self.select(),
             Phase::Groups => self.next_group(view),
             Phase::Copy(copying) => self.copy(copying, view),
             Phase::Over => Ok(Step::Over(self.outcome())),
@@ -227,6 +242,18 @@ impl Compaction {
         Ok(Step::Moved(0))
     }
 
+    fn select(&mut self) -> Result<Step, LogError> {
+        let erasure = self.erasure.as_ref().expect("only an erasure selects its segments");
+        let end = self.range.first_uncleanable;
+        let closed = self.segments.iter().skip(1).take_while(|next| next.base() <= end).count();
+        // A merge would make old records stay as long as the new ones.
+        let bytes = if self.has_time_limit { 0 } else { u64::from(self.segment_bytes) };
+        let limits = (bytes, u64::from(self.segment_index_bytes));
+        self.groups = erasure.groups(&self.segments[..closed], limits, end)?;
+        self.phase = Phase::Groups;
+        Ok(Step::Moved(0))
+    }
+
     fn next_group(&mut self, view: &dyn LogView) -> Result<Step, LogError> {
         let Some(group) = self.groups.pop_front() else { return Ok(Step::Over(self.outcome())) };
         let base = group[0].base();
@@ -246,6 +273,7 @@ impl Compaction {
             out: Vec::new(),
             unsynced: 0,
             expired_to: Offset::ZERO,
+            has_removed: false,
         };
         self.phase = Phase::Copy(Box::new(copying));
         Ok(Step::Moved(0))
@@ -254,6 +282,7 @@ impl Compaction {
     fn copy(&mut self, mut copying: Box<Copying>, view: &dyn LogView) -> Result<Step, LogError> {
         let Some(segment) = copying.group.get(copying.at) else { return self.seal(*copying) };
 
+        let mut stay_aborted = Vec::new();
         let mut walk = match copying.walk.take() {
             Some(walk) => walk,
             None => {
@@ -261,12 +290,16 @@ impl Compaction {
                     Some(next) => next.base(),
                     None => segment.next_offset()?,
                 };
-                self.transactions.add(view.aborted_transactions(segment.base(), upper)?);
-                let mut bases = self.segments.iter().map(|known| known.base());
-                let next_base = bases
-                    .find(|base| *base > segment.base())
-                    .expect("the active segment is not compacted");
-                Walk::new(segment, Offset::ZERO..next_base, &self.epochs, self.limits.io_bytes)?
+                let mut aborted = view.aborted_transactions(segment.base(), upper)?;
+                if self.erasure.is_some() {
+                    // The transactions may have records in segments that are not rewritten.
+                    aborted.retain(|it| it.last_offset < upper);
+                    aborted.sort_by_key(|it| it.last_offset);
+                    stay_aborted = aborted;
+                } else {
+                    self.transactions.add(aborted);
+                }
+                self.walk(segment)?
             }
         };
 
@@ -284,18 +317,21 @@ impl Compaction {
         let statistics = &mut self.statistics;
         let out = &mut copying.out;
         let expired_to = &mut copying.expired_to;
-        let mut stay_aborted = Vec::new();
+        let has_removed = &mut copying.has_removed;
+        let (erasure, epochs) = (&self.erasure, &self.epochs);
 
         let read = walk.advance(self.limits.io_bytes as u64, &mut |batch| {
-            let decided = if batch.is_control() {
+            let counts = if let Some(erasure) = erasure {
+                erasure.filter(batch, (rules.producers, epochs), &mut workspace.scratch, out)?
+            } else if batch.is_control() {
                 let kind = control_kind(batch, workspace)?;
                 let (decided, aborted) = transactions.on_control(batch.header(), kind);
                 stay_aborted.extend(aborted);
-                decided
+                rules.filter(batch, decided, workspace, out)?
             } else {
-                transactions.on_data(batch.header())
+                rules.filter(batch, transactions.on_data(batch.header()), workspace, out)?
             };
-            let counts = rules.filter(batch, decided, workspace, out)?;
+            *has_removed |= counts.retained < counts.read;
             statistics.records_read += counts.read;
             statistics.records_retained += counts.retained;
             statistics.records_invalid += counts.invalid;
@@ -328,6 +364,13 @@ impl Compaction {
 
         self.phase = Phase::Copy(copying);
         Ok(Step::Moved(read.unwrap_or(0) + written))
+    }
+
+    fn walk(&self, segment: &Arc<Segment>) -> Result<Walk, LogError> {
+        let mut bases = self.segments.iter().map(|known| known.base());
+        let next_base =
+            bases.find(|base| *base > segment.base()).expect("the active segment is not compacted");
+        Walk::new(segment, Offset::ZERO..next_base, &self.epochs, self.limits.io_bytes)
     }
 
     fn write(&mut self, copying: &mut Copying) -> Result<(), LogError> {
@@ -366,7 +409,13 @@ impl Compaction {
     }
 
     fn seal(&mut self, copying: Copying) -> Result<Step, LogError> {
-        let Copying { group, target, expired_to, .. } = copying;
+        let Copying { group, target, expired_to, has_removed, .. } = copying;
+        if self.erasure.is_some() && !has_removed {
+            self.remove_cleaned(target.base())?;
+            (self.unfinished, self.phase) = (None, Phase::Groups);
+            return Ok(Step::Moved(0));
+        }
+
         target.seal()?;
         if let Some(last) = group.last() {
             target.copy_modified_time(last)?;

@@ -26,7 +26,7 @@ pub(super) fn control_kind(
     batch: &BatchView<'_>,
     workspace: &mut Workspace,
 ) -> Result<Option<Option<ControlType>>, RecordsError> {
-    let Workspace { scratch, space, .. } = workspace;
+    let Workspace { scratch, space } = workspace;
     let Some(record) = batch.records(scratch, space, RECORDS_LIMIT)?.next() else {
         return Ok(None);
     };
@@ -108,7 +108,7 @@ impl Walk {
 /// Converts a batch in a legacy message format to v2, as Apache Kafka does during compaction. Its
 /// tombstones get a normal delete horizon; Kafka uses the age of the segment file instead, and may
 /// drop them immediately.
-fn convert_legacy_batch(batch: &BatchView<'_>) -> Result<Option<Vec<u8>>, RecordsError> {
+pub(super) fn convert_legacy_batch(batch: &BatchView<'_>) -> Result<Option<Vec<u8>>, RecordsError> {
     let is_old = batch.magic != 2;
     is_old.then(|| batch.to_current_format(&mut Scratch::new(), RECORDS_LIMIT)).transpose()
 }
@@ -206,7 +206,7 @@ fn add_keys_to_map(
         let kind = control_kind(batch, workspace)?;
         transactions.on_control(batch.header(), kind);
     } else if !transactions.on_data(batch.header()) {
-        let Workspace { scratch, space, .. } = workspace;
+        let Workspace { scratch, space } = workspace;
         for record in batch.records(scratch, space, RECORDS_LIMIT)? {
             let record = record?;
             let Some(key) = record.key.filter(|_| record.offset >= first_dirty) else { continue };

@@ -8,10 +8,12 @@
 //! filter.rs    second pass, from the log start: selects the records and batches to retain
 //! job.rs       both passes as a state machine that reads one chunk per step
 //! swap.rs      replaces the old segments while the log stays in use
+//! erasure.rs   the same job without the first pass, which removes the records of erased keys (erased.rs)
 //! ```
 //!
 //! Invariants
-//! - The last record of a key is never dropped, except a tombstone whose delete horizon has passed.
+//! - The last record of a key is never dropped, except a tombstone whose delete horizon has passed,
+//!   and by an erasure.
 //! - After a crash the log is unchanged or has a compacted prefix: a tombstone is never removed
 //!   before the records that it deletes.
 //! - Memory: the offset map has at most [`CompactionLimits::slots`] entries, and buffers grow to
@@ -19,6 +21,8 @@
 //!
 //! This module has no clock, threads or schedule. The caller passes the time once, at the start.
 
+mod erased;
+mod erasure;
 mod filter;
 mod groups;
 mod job;
@@ -36,6 +40,8 @@ use crate::error::LogError;
 use crate::log::Log;
 use crate::producer::AbortedTransaction;
 
+pub use erased::Erased;
+pub use erasure::Erasure;
 pub use job::{Compaction, CompactionLimits, Outcome, Statistics, Step};
 pub use offset_map::BYTES_PER_ENTRY;
 pub use range::{Cleanable, Extent, Reset};

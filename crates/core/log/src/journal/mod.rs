@@ -86,6 +86,8 @@ pub struct Journal {
     /// The space that the releases of `logs` need.
     reserved_bytes: usize,
     is_full: bool,
+    /// Whether the next reset erases the old blocks even if the journal is full.
+    is_erasure_due: bool,
     has_failed: bool,
 }
 
@@ -124,6 +126,7 @@ impl Journal {
             logs: BTreeMap::new(),
             reserved_bytes: 0,
             is_full: false,
+            is_erasure_due: false,
             has_failed: false,
         })
     }
@@ -193,6 +196,17 @@ impl Journal {
         self.zeros_from == HEADER_BYTES
     }
 
+    /// Makes the next [`Journal::reset`] erase the file's blocks, if it has any.
+    pub fn demand_erasure(&mut self) {
+        self.is_erasure_due = !self.is_erased();
+    }
+
+    /// Whether the file may still have bytes from before [`Journal::demand_erasure`].
+    #[must_use]
+    pub fn is_erasure_due(&self) -> bool {
+        self.is_erasure_due
+    }
+
     /// The file that must be synced before a log's entries are released.
     #[must_use]
     pub fn unsynced_segment(&self, folder: &str) -> Option<Arc<dyn DiskFile>> {
@@ -243,9 +257,9 @@ impl Journal {
         self.logs.clear();
         (self.salt, self.end, self.reserved_bytes) = (salt, HEADER_BYTES, 0);
 
-        if !std::mem::take(&mut self.is_full) {
+        if !std::mem::take(&mut self.is_full) || self.is_erasure_due {
             self.change(|it| erase(&it.file, it.zeros_from).and_then(|()| it.file.sync_data()))?;
-            self.zeros_from = HEADER_BYTES;
+            (self.zeros_from, self.is_erasure_due) = (HEADER_BYTES, false);
         }
         Ok(true)
     }

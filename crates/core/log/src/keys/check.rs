@@ -5,6 +5,8 @@
 //! | names its key's next version | appended |
 //! | names no version | appended with the next one in a new header |
 //! | names another version | conflict |
+//! | names no version, and its key was erased | conflict |
+//! | is a mark | refused, unless it comes from an erasure |
 //! | its key is in another producer's open transaction | retried if it could follow that transaction's commit; else conflict |
 
 use std::collections::BTreeMap;
@@ -12,10 +14,11 @@ use std::collections::btree_map::Entry as MapEntry;
 
 use headwater_base::Offset;
 use headwater_base::key_versions::{HEADER, SETTING, conflict_sentence, parse_version};
+use headwater_key_marks::{KeyHash, Mark};
 use headwater_records::{BatchBuilder, BatchOptions, BatchView, Header, Record, Scratch};
 
 use super::index::all_of;
-use super::{KeyError, KeyHash, KeyIndex, KeyVersion, RECORDS_LIMIT, version_header};
+use super::{Entry, KeyError, KeyIndex, KeyVersion, RECORDS_LIMIT, version_header};
 
 /// The maximum number of records in a partition's open transactions, which are in memory.
 const MAX_UNDECIDED: usize = 500_000;
@@ -50,6 +53,14 @@ pub enum Violation {
     )]
     Conflict { current: KeyVersion, named: u64, next: u64 },
     #[error(
+        "{} The key was erased. Only a record with version {} begins it again.",
+        conflict_sentence(current.version),
+        current.version + 1
+    )]
+    Erased { current: KeyVersion },
+    #[error("The record is the mark of an erasure or a deletion, which only the broker may write.")]
+    Mark,
+    #[error(
         "{} An open transaction of another producer is writing the key.",
         conflict_sentence(current.version)
     )]
@@ -72,14 +83,16 @@ struct KeyState {
 
 impl KeyState {
     /// Takes the next version for a record that names this one, or none.
-    fn advance(&mut self, named: Option<u64>) -> Result<u64, Violation> {
+    fn advance(&mut self, named: Option<u64>, is_erasure: bool) -> Result<u64, Violation> {
         let (current, next) = (self.current, self.last + 1);
+        let begins_again = current.is_erased && self.last == current.version && !is_erasure;
         match (self.reserved, named) {
             // A transaction's markers arrive after its producer has seen the commit.
             (Some(reserved), _) if named.is_none_or(|it| it == reserved + 1) => {
                 Err(Violation::Undecided)
             }
             (Some(_), _) => Err(Violation::Reserved { current }),
+            (None, _) if begins_again && named != Some(next) => Err(Violation::Erased { current }),
             (None, Some(named)) if named != next => {
                 Err(Violation::Conflict { current, named, next })
             }
@@ -93,13 +106,15 @@ impl KeyState {
 }
 
 impl KeyIndex {
-    /// Checks a validated batch that would be appended at the index's end.
+    /// Checks a validated batch that would be appended at the index's end. With `is_erasure`, it is
+    /// the broker's own mark.
     ///
     /// # Errors
     /// I/O errors, and damage of a run.
     pub fn check(
         &self,
         batch: &BatchView<'_>,
+        is_erasure: bool,
         log_start: Offset,
         scratch: &mut Scratch,
     ) -> Result<Verdict, KeyError> {
@@ -111,19 +126,20 @@ impl KeyIndex {
         let unreadable = |error| KeyError::Records(self.end_offset(), error);
         let mut space = Vec::new();
         let records = batch.records(scratch, &mut space, RECORDS_LIMIT).map_err(unreadable)?;
-        let mut keys: BTreeMap<&[u8], KeyState> = BTreeMap::new();
+        let mut keys: BTreeMap<KeyHash, KeyState> = BTreeMap::new();
         // The version to add to each record; `None` if it names one.
         let mut added = Vec::new();
 
         for (index, record) in (0..).zip(records.clone()) {
             let record = record.map_err(unreadable)?;
-            let taken = match self.key_and_version(&record) {
+            let taken = match self.key_and_version(&record, is_erasure) {
                 Ok((key, named)) => {
                     let state = match keys.entry(key) {
                         MapEntry::Occupied(known) => known.into_mut(),
                         MapEntry::Vacant(new) => new.insert(self.state_of(key, batch, log_start)?),
                     };
-                    state.advance(named).map(|version| named.is_none().then_some(version))
+                    let version = state.advance(named, is_erasure);
+                    version.map(|version| named.is_none().then_some(version))
                 }
                 Err(violation) => Err(violation),
             };
@@ -148,14 +164,20 @@ impl KeyIndex {
         Ok(Verdict::Numbered(builder.build()))
     }
 
-    fn key_and_version<'a>(
+    fn key_and_version(
         &self,
-        record: &Record<'a>,
-    ) -> Result<(&'a [u8], Option<u64>), Violation> {
-        let key = record.key.ok_or(Violation::NoKey)?;
-        if let Some(expected) = self.placement.other_partition(key) {
-            return Err(Violation::WrongPartition { expected });
-        }
+        record: &Record<'_>,
+        is_erasure: bool,
+    ) -> Result<(KeyHash, Option<u64>), Violation> {
+        let key = match (Mark::of(record), record.key) {
+            (Some(Mark::Erasure(key)), _) if is_erasure => key,
+            (Some(_), _) => return Err(Violation::Mark),
+            (None, None) => return Err(Violation::NoKey),
+            (None, Some(key)) => match self.placement.other_partition(key) {
+                Some(expected) => return Err(Violation::WrongPartition { expected }),
+                None => KeyHash::of(key),
+            },
+        };
         let named =
             version_header(record).map(|it| parse_version(it).ok_or(Violation::InvalidVersion));
         Ok((key, named.transpose()?))
@@ -163,17 +185,20 @@ impl KeyIndex {
 
     fn state_of(
         &self,
-        key: &[u8],
+        key: KeyHash,
         batch: &BatchView<'_>,
         log_start: Offset,
     ) -> Result<KeyState, KeyError> {
         let mut current = self.version(key, log_start)?;
         let mut reserved = None;
         for (producer, transaction) in &self.open {
-            match transaction.versions.range(all_of(KeyHash::of(key))).next_back() {
+            match transaction.versions.range(all_of(key)).next_back() {
                 Some((_, &version)) if *producer != batch.producer_id => reserved = Some(version),
-                Some((&(_, offset), &version)) if offset > current.offset => {
-                    current = KeyVersion { version, offset, decided_at: offset };
+                // A mark that keeps the earlier version can follow the transaction's record.
+                Some((&(_, offset), &version))
+                    if offset > current.offset || version > current.version =>
+                {
+                    current = KeyVersion::of(Entry { key, offset, version }, offset);
                 }
                 _ => {}
             }
@@ -183,7 +208,8 @@ impl KeyIndex {
 }
 
 /// Builds an uncompressed batch, without a producer, from the records of a stored batch that have
-/// this key and an offset from `from` on. It is empty if there are none.
+/// this key and an offset from `from` on. It is empty if there are none. The mark of the key's
+/// erasure becomes a tombstone of the key, so that a reader with an earlier state notices it.
 ///
 /// # Errors
 /// The batch is unreadable.
@@ -203,10 +229,13 @@ pub fn select_records(
     let mut builder = BatchBuilder::new(options);
     for record in records {
         let record = record.map_err(unreadable)?;
-        if record.key == Some(key) && record.offset >= from {
+        let is_erasure = || Mark::of(&record) == Some(Mark::Erasure(KeyHash::of(key)));
+        if record.offset >= from
+            && (record.key == Some(key) || record.value.is_none() && is_erasure())
+        {
             let headers: Vec<Header<'_>> = record.headers().collect();
             let delta = (record.offset - from) as i32;
-            builder.append_at(delta, record.timestamp, record.key, record.value, &headers);
+            builder.append_at(delta, record.timestamp, Some(key), record.value, &headers);
         }
     }
     Ok(builder.build())

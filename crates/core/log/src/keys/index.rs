@@ -3,12 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_base::key_versions::KeyStart;
 use headwater_base::{LeaderEpoch, Offset, ProducerId, planted};
-use headwater_records::{BatchView, Scratch, batches};
+use headwater_key_marks::{KeptVersion, KeyHash, Mark};
+use headwater_records::{BatchView, Record, Scratch, batches};
 
 use super::run::{Coverage, Run, RunWriter, bytes_for, is_run_name};
-use super::{Entry, KeyError, KeyHash, LogMark, Placement, RECORDS_LIMIT, version_of};
+use super::{
+    ERASED_BIT, ERASURE_MARKS, Entry, KeyError, LogMark, MISPLACED, Placement, RECORDS_LIMIT,
+    VERSION_MARKS, aborted_of, is_list, kept_of, version_of,
+};
+use crate::compact::Erased;
 use crate::disk::Disk;
 use crate::log::marker_of;
 use crate::{Log, LogError};
@@ -20,32 +24,6 @@ const FLUSH_BYTES: u64 = 4 << 20;
 /// The number of entries in memory at which the index is full.
 const MAX_RECENT: usize = 32 * FLUSH_ENTRIES;
 
-/// A key's last record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyVersion {
-    /// The record's version; 0 if it has none.
-    pub version: u64,
-    /// The record's offset.
-    pub offset: Offset,
-    /// The offset of the record, or of its commit marker. Until the high watermark has passed it, a
-    /// failover can undo the version.
-    pub decided_at: Offset,
-}
-
-impl KeyVersion {
-    /// The version of a key without records.
-    pub const NONE: Self = Self { version: 0, offset: Offset::NONE, decided_at: Offset::NONE };
-}
-
-/// The offsets below which a log no longer has all records that its index lists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Visible {
-    /// The log start offset.
-    pub log_start: Offset,
-    /// Compaction has left only each key's last record below this offset.
-    pub compacted_to: Offset,
-}
-
 /// The records of a transaction without a marker.
 pub(super) struct OpenTransaction {
     first_offset: Offset,
@@ -56,9 +34,9 @@ pub(super) struct OpenTransaction {
 pub struct KeyIndex {
     pub(super) placement: Placement,
     /// Consecutive runs from offset 0 on.
-    runs: Vec<Arc<Run>>,
+    pub(super) runs: Vec<Arc<Run>>,
     /// The version and the offset of the decision, for each record that no run has.
-    recent: BTreeMap<(KeyHash, Offset), (u64, Offset)>,
+    pub(super) recent: BTreeMap<(KeyHash, Offset), (u64, Offset)>,
     pub(super) open: BTreeMap<ProducerId, OpenTransaction>,
     /// The marker's and the first offset of each transaction that has ended after the last run.
     ended: Vec<(Offset, Offset)>,
@@ -67,6 +45,12 @@ pub struct KeyIndex {
     unflushed_bytes: u64,
     /// The offset of the last record whose key belongs into another partition.
     last_misplaced: Offset,
+    /// The offset of the last mark of an erasure.
+    last_erasure: Offset,
+    /// Whether any mark keeps the versions of keys.
+    pub(super) has_version_marks: bool,
+    /// The index may lack entries for records below this offset.
+    thinned_to: Offset,
 }
 
 /// The entries that are about to become a run.
@@ -104,6 +88,33 @@ pub(super) fn all_of(key: KeyHash) -> std::ops::RangeInclusive<(KeyHash, Offset)
     (key, Offset::ZERO)..=(key, Offset(i64::MAX))
 }
 
+fn erasure_entries(erased: KeyHash, offset: Offset) -> [Entry; 2] {
+    [0, 1].map(|half| Entry { key: ERASURE_MARKS[half], offset, version: erased.0[half] })
+}
+
+/// Passes the entries of a record to `add`.
+fn for_each_entry(record: &Record<'_>, placement: Placement, mut add: impl FnMut(Entry)) {
+    let (offset, version) = (record.offset, version_of(record));
+    match (Mark::of(record), record.key) {
+        (Some(Mark::Erasure(key)), _) => {
+            add(Entry { key, offset, version: version | ERASED_BIT });
+            erasure_entries(key, offset).into_iter().for_each(add);
+        }
+        (Some(Mark::Versions(versions)), _) => {
+            add(Entry { key: VERSION_MARKS, offset, version: 0 });
+            for KeptVersion { key, version, is_erased } in versions {
+                let version = if is_erased { version | ERASED_BIT } else { version };
+                add(Entry { key: kept_of(key), offset, version });
+            }
+        }
+        (None, Some(key)) if placement.other_partition(key).is_some() => {
+            add(Entry { key: MISPLACED, offset, version });
+        }
+        (None, Some(key)) => add(Entry { key: KeyHash::of(key), offset, version }),
+        (None, None) => {}
+    }
+}
+
 impl KeyIndex {
     /// An index that has read nothing of its log.
     #[must_use]
@@ -117,6 +128,9 @@ impl KeyIndex {
             end: LogMark { offset: Offset::ZERO, epoch: LeaderEpoch::NONE },
             unflushed_bytes: 0,
             last_misplaced: Offset::NONE,
+            last_erasure: Offset::NONE,
+            has_version_marks: false,
+            thinned_to: Offset::ZERO,
         }
     }
 
@@ -140,17 +154,19 @@ impl KeyIndex {
 
         let mut index = Self::new(placement);
         for run in found {
-            let Coverage { from, to, replay_from, partition_count } = run.coverage;
+            let Coverage { from, to, replay_from, partition_count, thinned_to } = run.coverage;
             if from == index.flushed_to()
                 && partition_count == placement.count
-                && mark_at(to.offset) == Some(to)
+                && mark_at(to.offset).is_some_and(|present| to.agrees_with(present))
                 && let Some(end) = mark_at(replay_from)
             {
                 index.runs.push(Arc::new(run));
-                index.end = end;
+                (index.end, index.thinned_to) = (end, index.thinned_to.max(thinned_to));
             }
         }
-        index.last_misplaced = index.last(KeyHash::MISPLACED, &|_| true)?.offset;
+        index.last_misplaced = index.last(MISPLACED, &|_| true)?.offset;
+        index.last_erasure = index.last(ERASURE_MARKS[0], &|_| true)?.offset;
+        index.has_version_marks = index.last(VERSION_MARKS, &|_| true)?.offset >= Offset::ZERO;
         Ok(index)
     }
 
@@ -158,6 +174,19 @@ impl KeyIndex {
     #[must_use]
     pub fn end_offset(&self) -> Offset {
         self.end.offset
+    }
+
+    /// The offset of the last mark of an erasure; −1 if there is none.
+    #[must_use]
+    pub fn last_erasure(&self) -> Offset {
+        self.last_erasure
+    }
+
+    /// The offset below which the log's files may have records that the index does not list,
+    /// because they were deleted or compacted on this or another replica.
+    #[must_use]
+    pub fn thinned_to(&self) -> Offset {
+        self.thinned_to
     }
 
     fn flushed_to(&self) -> Offset {
@@ -201,6 +230,22 @@ impl KeyIndex {
         self.last_misplaced >= log_start
     }
 
+    /// Continues at the log's start, if the index has not read beyond it.
+    pub fn skip_deleted(&mut self, log: &Log) {
+        let start = log.log_start_offset();
+        if self.end.offset > start || self.end.offset == start && self.open.is_empty() {
+            return;
+        }
+
+        // The first segment can still have records that one of the skipped marks has erased.
+        let last = start + -1;
+        for entry in erasure_entries(Erased::ALL_KEYS, last) {
+            self.commit(entry, last);
+        }
+        self.open.clear();
+        (self.end, self.thinned_to) = (LogMark::at(log, start), self.thinned_to.max(start));
+    }
+
     /// Adds the next whole batches of the log, which end at `end`.
     ///
     /// # Errors
@@ -214,19 +259,25 @@ impl KeyIndex {
         for batch in batches(bytes).map_while(Result::ok) {
             if !batch.is_control() {
                 self.add_records(&batch, scratch)?;
-            } else if let Some(marker) = marker_of(&batch)
-                && let Some(transaction) = self.open.remove(&batch.producer_id)
-            {
-                self.ended.push((batch.base_offset, transaction.first_offset));
-                let committed = transaction.versions.into_iter().filter(|_| marker.commit);
-                for ((key, offset), version) in committed {
-                    self.commit(Entry { key, offset, version }, batch.base_offset);
-                }
+            } else if let Some(marker) = marker_of(&batch) {
+                self.end_transaction(batch.producer_id, marker.commit, batch.base_offset);
             }
         }
         self.unflushed_bytes += bytes.len() as u64;
         self.end = end;
         Ok(())
+    }
+
+    fn end_transaction(&mut self, producer: ProducerId, commits: bool, marker: Offset) {
+        let Some(transaction) = self.open.remove(&producer) else { return };
+        self.ended.push((marker, transaction.first_offset));
+        for ((key, offset), version) in transaction.versions {
+            if commits {
+                self.commit(Entry { key, offset, version }, marker);
+            } else if !is_list(key) {
+                self.commit(Entry { key: aborted_of(key), offset, version: 0 }, marker);
+            }
+        }
     }
 
     fn add_records(
@@ -235,22 +286,17 @@ impl KeyIndex {
         scratch: &mut Scratch,
     ) -> Result<(), KeyError> {
         let unreadable = |error| KeyError::Records(batch.base_offset, error);
-        let mut space = Vec::new();
+        let (mut space, placement) = (Vec::new(), self.placement);
         for record in batch.records(scratch, &mut space, RECORDS_LIMIT).map_err(unreadable)? {
-            let record = record.map_err(unreadable)?;
-            let key = match record.key {
-                None => continue,
-                Some(key) if self.placement.other_partition(key).is_some() => KeyHash::MISPLACED,
-                Some(key) => KeyHash::of(key),
-            };
-            let (offset, version) = (record.offset, version_of(&record));
-            if batch.is_transactional() {
+            for_each_entry(&record.map_err(unreadable)?, placement, |entry| {
+                let Entry { key, offset, version } = entry;
+                if !batch.is_transactional() {
+                    return self.commit(entry, offset);
+                }
                 let begun = || OpenTransaction { first_offset: offset, versions: BTreeMap::new() };
                 let transaction = self.open.entry(batch.producer_id).or_insert_with(begun);
                 transaction.versions.insert((key, offset), version);
-            } else {
-                self.commit(Entry { key, offset, version }, offset);
-            }
+            });
         }
         Ok(())
     }
@@ -261,17 +307,24 @@ impl KeyIndex {
         if decided_at < self.flushed_to() {
             return;
         }
-        if key == KeyHash::MISPLACED {
-            self.last_misplaced = self.last_misplaced.max(offset);
+        match key {
+            MISPLACED => self.last_misplaced = self.last_misplaced.max(offset),
+            VERSION_MARKS => self.has_version_marks = true,
+            _ if key == ERASURE_MARKS[0] => self.last_erasure = self.last_erasure.max(offset),
+            _ => {}
         }
         self.recent.insert((key, offset), (version, decided_at));
     }
 
-    /// Forgets the transactions that `log` has aborted because their markers were lost. The index
-    /// must be at the log's end.
+    /// Ends the transactions that `log` has aborted because their markers were lost. The index must
+    /// be at the log's end.
     pub fn abort_lost_transactions(&mut self, log: &Log) {
-        if log.skips_missing() {
-            self.open.retain(|id, _| log.producers().open_transactions().any(|(_, it)| it == *id));
+        if !log.skips_missing() {
+            return;
+        }
+        let is_open = |id| log.producers().open_transactions().any(|(_, it)| it == id);
+        for id in Vec::from_iter(self.open.keys().copied().filter(|id| !is_open(*id))) {
+            self.end_transaction(id, false, self.end.offset + -1);
         }
     }
 
@@ -293,7 +346,9 @@ impl KeyIndex {
         let entries =
             decided.map(|(&(key, offset), &(version, _))| Entry { key, offset, version }).collect();
         let (to, partition_count) = (LogMark::at(log, to), self.placement.count);
-        Some(Flush { coverage: Coverage { from, to, replay_from, partition_count }, entries })
+        let coverage =
+            Coverage { from, to, replay_from, partition_count, thinned_to: self.thinned_to };
+        Some(Flush { coverage, entries })
     }
 
     /// Adds the result of a flush or a merge of this index, in place of its inputs.
@@ -304,78 +359,9 @@ impl KeyIndex {
             self.ended.retain(|(marker, _)| *marker >= to);
             self.unflushed_bytes = 0;
         }
+        self.thinned_to = self.thinned_to.max(run.coverage.thinned_to);
         let start = self.runs.partition_point(|it| it.coverage.from < from);
         let end = self.runs.partition_point(|it| it.coverage.from < to);
         self.runs.splice(start..end, [Arc::new(run)]);
-    }
-
-    /// The key's last committed record that is `wanted`.
-    fn last(&self, key: KeyHash, wanted: &dyn Fn(&Entry) -> bool) -> Result<KeyVersion, KeyError> {
-        let recent = self.recent.range(all_of(key)).rev();
-        let mut last = recent
-            .map(|(&(_, offset), &(version, decided_at))| KeyVersion {
-                version,
-                offset,
-                decided_at,
-            })
-            .find(|&KeyVersion { version, offset, .. }| wanted(&Entry { key, offset, version }))
-            .unwrap_or(KeyVersion::NONE);
-
-        // Before versions were enabled, a transaction could commit after a later record of its key.
-        // So an older run may have a higher offset.
-        for run in self.runs.iter().rev() {
-            if run.coverage.to.offset <= last.offset {
-                break;
-            }
-            if let Some(Entry { offset, version, .. }) = run.last(key, wanted)?
-                && offset > last.offset
-            {
-                last = KeyVersion { version, offset, decided_at: offset };
-            }
-        }
-        Ok(last)
-    }
-
-    /// The key's last committed record from `log_start` on.
-    ///
-    /// # Errors
-    /// I/O errors, and damage of a run.
-    pub fn version(&self, key: &[u8], log_start: Offset) -> Result<KeyVersion, KeyError> {
-        let last = self.last(KeyHash::of(key), &|_| true)?;
-        Ok(if last.offset < log_start { KeyVersion::NONE } else { last })
-    }
-
-    /// The offsets of the key's first `limit` committed records from `start` on.
-    ///
-    /// # Errors
-    /// I/O errors, and damage of a run.
-    pub fn offsets(
-        &self,
-        key: &[u8],
-        start: KeyStart,
-        Visible { log_start, compacted_to }: Visible,
-        limit: usize,
-    ) -> Result<Vec<Offset>, KeyError> {
-        let key = KeyHash::of(key);
-        let from = match start {
-            KeyStart::Offset(offset) => Offset(offset),
-            KeyStart::Last => self.last(key, &|_| true)?.offset,
-            KeyStart::Version(0) if compacted_to <= log_start => log_start,
-            KeyStart::Version(version) => {
-                let last =
-                    self.last(key, &|it| it.version < version || it.offset < compacted_to)?;
-                last.offset + i64::from(last.version < version)
-            }
-        };
-        let from = from.max(log_start);
-
-        let recent = self.recent.range((key, from)..=(key, Offset(i64::MAX)));
-        let mut offsets: Vec<Offset> = recent.map(|((_, offset), _)| *offset).take(limit).collect();
-        for run in &self.runs {
-            offsets.extend(run.offsets(key, from, limit)?);
-        }
-        offsets.sort_unstable();
-        offsets.truncate(limit);
-        Ok(offsets)
     }
 }

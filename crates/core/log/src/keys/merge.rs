@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use headwater_base::Offset;
-
 use super::run::{Coverage, Run, RunWriter, bytes_for};
-use super::{Entry, KeyError};
+use super::{ERASURE_MARKS, Entry, KeyError, Visible};
 use crate::disk::Disk;
 use crate::error::LogError;
 
@@ -34,8 +32,8 @@ impl Input {
 pub struct Merge {
     inputs: Vec<Input>,
     writer: RunWriter,
-    /// Compaction has left only each key's last record below this offset.
-    compacted_to: Offset,
+    /// Determines the entries whose records the log no longer has.
+    visible: Visible,
     /// The entry that was read last. The next one decides whether it is kept.
     held: Option<Entry>,
 }
@@ -63,13 +61,16 @@ impl Merge {
         disk: &dyn Disk,
         dir: &str,
         runs: &[Arc<Run>],
-        compacted_to: Offset,
+        visible: Visible,
     ) -> Result<Self, LogError> {
-        let coverage = Coverage { from: runs[0].coverage.from, ..runs[runs.len() - 1].coverage };
+        let thinned_to = visible.log_start.max(visible.compacted_to);
+        let thinned_to = runs.iter().fold(thinned_to, |to, run| to.max(run.coverage.thinned_to));
+        let coverage =
+            Coverage { from: runs[0].coverage.from, thinned_to, ..runs[runs.len() - 1].coverage };
         let input =
             |run: &Arc<Run>| Input { run: Arc::clone(run), next_leaf: 0, leaf: Default::default() };
         let writer = RunWriter::create(disk, dir, coverage)?;
-        Ok(Self { inputs: runs.iter().map(input).collect(), writer, compacted_to, held: None })
+        Ok(Self { inputs: runs.iter().map(input).collect(), writer, visible, held: None })
     }
 
     /// The name of the file that is being written.
@@ -92,7 +93,7 @@ impl Merge {
         for _ in 0..entries {
             let next = self.next()?;
             if let Some(held) = std::mem::replace(&mut self.held, next)
-                && !next.is_some_and(|it| it.key == held.key && it.offset < self.compacted_to)
+                && self.keeps(held, next)
             {
                 self.writer.push(held)?;
             }
@@ -103,6 +104,13 @@ impl Merge {
         // One sync of a large file would delay the syncs that producers wait for.
         self.writer.sync()?;
         Ok(false)
+    }
+
+    /// A replica needs the marks of erasures until it has carried them out, even deleted ones.
+    fn keeps(&self, entry: Entry, next: Option<Entry>) -> bool {
+        let Visible { log_start, compacted_to } = self.visible;
+        let is_compacted = next.is_some_and(|it| it.key == entry.key && it.offset < compacted_to);
+        ERASURE_MARKS.contains(&entry.key) || entry.offset >= log_start && !is_compacted
     }
 
     fn next(&mut self) -> Result<Option<Entry>, KeyError> {

@@ -8,27 +8,28 @@
 //! |---|---|
 //! | block | up to 127 entries, zeros, CRC-32C |
 //! | entry | key hash (16 bytes), offset (8), version (8) |
-//! | footer | format, entries, first offset, end offset, its epoch, replay offset, partition count (8 each), CRC-32C |
+//! | footer | format, entries, first offset, end offset, its epoch, replay offset, partition count, thinned offset (8 each), CRC-32C |
 
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
+use headwater_key_marks::KeyHash;
 use headwater_records::crc32c;
 
-use super::{Entry, KeyError, KeyHash, LogMark};
+use super::{Entry, KeyError, LogMark};
 use crate::disk::{Disk, DiskFile, OpenMode};
 use crate::error::LogError;
 
 /// The name has no dot, because Kafka parses digits before a dot as a segment's base offset.
 const PREFIX: &str = "headwater-keys-";
 /// A run of another format is ignored, and so derived again.
-const FORMAT: i64 = 1;
+const FORMAT: i64 = 2;
 
 const CRC_BYTES: usize = 4;
 const ENTRY_BYTES: usize = 32;
 const BLOCK_BYTES: usize = 4096;
 const BLOCK_ENTRIES: usize = (BLOCK_BYTES - CRC_BYTES) / ENTRY_BYTES;
-const FOOTER_FIELDS: usize = 7;
+const FOOTER_FIELDS: usize = 8;
 const FOOTER_BYTES: usize = 8 * FOOTER_FIELDS + CRC_BYTES;
 const WRITE_BYTES: usize = 64 * BLOCK_BYTES;
 
@@ -46,6 +47,8 @@ pub(super) struct Coverage {
     /// The offset from which the log has all records that were undecided at `to`.
     pub(super) replay_from: Offset,
     pub(super) partition_count: i32,
+    /// See [`super::KeyIndex::thinned_to`].
+    pub(super) thinned_to: Offset,
 }
 
 impl Coverage {
@@ -101,7 +104,7 @@ impl Run {
         file.read_at(&mut footer, position).map_err(LogError::io(path))?;
 
         let words = unseal(&footer).and_then(|it| <[_; FOOTER_FIELDS]>::try_from(it).ok());
-        let Some([FORMAT, entries, from, to, epoch, replay_from, partition_count]) =
+        let Some([FORMAT, entries, from, to, epoch, replay_from, partition_count, thinned_to]) =
             words.map(|words| words.map(i64::from_be_bytes))
         else {
             return Ok(None);
@@ -111,6 +114,7 @@ impl Run {
             to: LogMark { offset: Offset(to), epoch: LeaderEpoch(epoch as i32) },
             replay_from: Offset(replay_from),
             partition_count: partition_count as i32,
+            thinned_to: Offset(thinned_to),
         };
         let entries = entries.cast_unsigned();
         let is_whole = entries <= length && bytes_for(entries) == position;
@@ -180,25 +184,25 @@ impl Run {
         }
     }
 
-    /// The offsets of the key's first `limit` entries at or after `from`.
-    pub(super) fn offsets(
+    /// The key's first `limit` entries at or after `from`.
+    pub(super) fn entries(
         &self,
         key: KeyHash,
         from: Offset,
         limit: usize,
-    ) -> Result<Vec<Offset>, KeyError> {
-        let mut offsets = Vec::new();
+    ) -> Result<Vec<Entry>, KeyError> {
+        let mut found = Vec::new();
         if self.entries == 0 || from >= self.coverage.to.offset {
-            return Ok(offsets);
+            return Ok(found);
         }
         let (mut number, mut leaf) = self.leaf_before(key, from)?;
         loop {
             let wanted = leaf.iter().filter(|it| it.key == key && it.offset >= from);
-            offsets.extend(wanted.map(|it| it.offset).take(limit - offsets.len()));
+            found.extend(wanted.take(limit - found.len()));
             number += 1;
             let is_past = leaf.last().is_some_and(|last| last.key > key);
-            if is_past || offsets.len() == limit || number == self.leaf_count() {
-                return Ok(offsets);
+            if is_past || found.len() == limit || number == self.leaf_count() {
+                return Ok(found);
             }
             leaf = self.block(0, number)?;
         }
@@ -286,7 +290,7 @@ impl RunWriter {
         // The footer must not outlive a power loss without the blocks.
         self.sync()?;
 
-        let Coverage { from, to, replay_from, partition_count } = self.coverage;
+        let Coverage { from, to, replay_from, partition_count, thinned_to } = self.coverage;
         let fields: [i64; FOOTER_FIELDS] = [
             FORMAT,
             self.entries.cast_signed(),
@@ -295,6 +299,7 @@ impl RunWriter {
             to.epoch.0.into(),
             replay_from.0,
             partition_count.into(),
+            thinned_to.0,
         ];
         self.buffer.extend(fields.into_iter().flat_map(i64::to_be_bytes));
         seal(&mut self.buffer, 0);

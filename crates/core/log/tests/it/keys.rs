@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::key_versions::{HEADER, KeyStart};
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use headwater_key_marks::KeyHash;
 use headwater_log::keys::{KeyError, KeyIndex, LogMark, Merge, Placement, Visible};
 use headwater_log::{AppendContext, Disk, Log, LogConfig, MemDisk, OpenMode, Origin};
 use headwater_records::{BatchBuilder, BatchOptions, Header, Scratch};
@@ -85,7 +86,8 @@ impl Bench {
             self.index.install(flush.create(&self.disk, DIR).unwrap()().unwrap());
         }
         if let Some((runs, _)) = Merge::choose(self.index.runs(), |_| false) {
-            let mut merge = Merge::start(&self.disk, DIR, runs, compacted_to).unwrap();
+            let mut merge =
+                Merge::start(&self.disk, DIR, runs, Visible { compacted_to, ..ALL }).unwrap();
             while !merge.step(1_000).unwrap() {}
             self.index.install(merge.finish().unwrap());
         }
@@ -113,7 +115,7 @@ impl Bench {
     }
 
     fn offsets(&self, key: &str, start: KeyStart, limit: usize) -> Vec<Offset> {
-        self.index.offsets(key.as_bytes(), start, ALL, limit).unwrap()
+        self.index.offsets(KeyHash::of(key.as_bytes()), start, ALL, limit).unwrap()
     }
 
     #[track_caller]
@@ -122,7 +124,7 @@ impl Bench {
         let scanned = self.scan(key);
         let offsets = |records: &[(Offset, u64)]| Vec::from_iter(records.iter().map(|it| it.0));
 
-        let last = self.index.version(key.as_bytes(), Offset::ZERO).unwrap();
+        let last = self.index.version(KeyHash::of(key.as_bytes()), Offset::ZERO).unwrap();
         let expected = scanned.last().copied().unwrap_or((Offset::NONE, 0));
         assert_eq!((last.offset, last.version), expected, "seed {seed}");
         let tail = &scanned[scanned.len().saturating_sub(1)..];
@@ -211,14 +213,20 @@ fn a_merge_drops_what_compaction_has_removed() {
     let compacted_to = Offset(29_975);
     let left = [29_970, 29_980, 29_990].map(Offset);
     let visible = Visible { compacted_to, ..ALL };
-    assert_eq!(bench.index.offsets(b"hot", KeyStart::Version(0), visible, 9).unwrap(), left);
+    assert_eq!(
+        bench.index.offsets(KeyHash::of(b"hot"), KeyStart::Version(0), visible, 9).unwrap(),
+        left
+    );
 
     let (runs, _) = Merge::choose(bench.index.runs(), |_| true).unwrap();
-    let mut merge = Merge::start(&bench.disk, DIR, runs, compacted_to).unwrap();
+    let mut merge = Merge::start(&bench.disk, DIR, runs, visible).unwrap();
     assert!(merge.step(usize::MAX).unwrap());
     bench.index.install(merge.finish().unwrap());
     assert_eq!(bench.offsets("hot", KeyStart::Version(0), 9), left);
     assert_eq!(bench.offsets("k1", KeyStart::Version(0), 9), [Offset(1)]);
+
+    // An erasure must search the segments whose records the index may have dropped.
+    assert_eq!(bench.open(ALONE).unwrap().thinned_to(), compacted_to);
 }
 
 #[test]
@@ -230,7 +238,10 @@ fn damage_is_reported_and_an_incomplete_run_is_ignored() {
     let file = bench.disk.open(&path, OpenMode::Existing).unwrap();
 
     file.write_at(&[9], 31).unwrap();
-    assert!(matches!(bench.index.version(b"ada", Offset::ZERO), Err(KeyError::Damaged(_))));
+    assert!(matches!(
+        bench.index.version(KeyHash::of(b"ada"), Offset::ZERO),
+        Err(KeyError::Damaged(_))
+    ));
 
     file.truncate(file.len().unwrap() - 1).unwrap();
     assert_eq!(bench.open(ALONE).unwrap().end_offset(), Offset::ZERO);

@@ -14,6 +14,9 @@
 //!
 //! Extension: a topic with `headwater.delete.protection=true` gets POLICY_VIOLATION, except for a
 //! damaged range, whose records are lost already.
+//!
+//! Extension: [`ERASE_OFFSET`] erases one key (`erasure.rs`). In a topic with key versions, any other
+//! deletion first waits until marks keep the versions of its keys.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -24,6 +27,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::extensions::accepted_loss_end;
 use headwater_base::{AclOperation, LeaderEpoch, Offset, Resource};
 use headwater_controller::{delete_protection, tiered};
+use headwater_key_marks::requests::{ERASE_OFFSET, Erase};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::delete_records_request::DeleteRecordsRequest;
 use headwater_protocol::messages::delete_records_response::{
@@ -33,7 +37,7 @@ use headwater_runtime::Tick;
 use headwater_storage::partition::Partition;
 
 use super::topic_names::is_internal;
-use super::{ApiHandler, Close, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row, erasure};
 use crate::broker::Broker;
 use crate::replication::isr::eligible;
 
@@ -65,7 +69,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DeleteRecordsRequest = request.decode(body)?;
     let broker = Arc::clone(request.broker);
 
+    let erase = message.topics.iter().find_map(|topic| Erase::parse(&topic.name));
     let names = message.topics.iter().map(|topic| topic.name.as_str());
+    let names = names.filter(|name| Erase::parse(name).is_none());
     let denied = request.peer.denied_topics(AclOperation::Delete, names);
     let mut partitions = message.topics.iter().flat_map(|topic| &topic.partitions);
     let may_accept_loss = partitions.any(|it| accepted_loss_end(it.offset).is_some())
@@ -103,7 +109,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 continue;
             }
 
-            match delete(&broker, &topic, index, offset) {
+            if let Some(erase) = erase.filter(|_| offset.0 == ERASE_OFFSET) {
+                let marked = erasure::erase(&broker, (&topic, index), erase, deadline).await;
+                let done = |low_watermark| Outcome { low_watermark, error: ErrorCode::None };
+                outcomes.insert((topic, index), marked.map_or_else(Outcome::from, done));
+                continue;
+            }
+
+            match delete(&broker, (&topic, index), offset, deadline).await {
                 Ok(deletion) => deletions.push(deletion),
                 Err(error) => drop(outcomes.insert((topic, index), error.into())),
             }
@@ -121,17 +134,22 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-fn delete(broker: &Broker, topic: &str, index: i32, offset: Offset) -> Result<Deletion, ErrorCode> {
+async fn delete(
+    broker: &Broker,
+    (topic, index): (&str, i32),
+    offset: Offset,
+    deadline: Tick,
+) -> Result<Deletion, ErrorCode> {
     let partition = broker.partition(topic, index);
     if is_internal(topic) && !matches!(partition, Err(ErrorCode::UnknownTopicOrPartition)) {
         return Err(ErrorCode::InvalidTopicException);
     }
     let partition = partition?;
 
-    let image = broker.image();
-    tiered::check_deletion(&image, topic).map_err(|error| error.code)?;
-    delete_protection::check_deletion(&image, topic).map_err(|error| error.code)?;
+    tiered::check_deletion(&broker.image(), topic).map_err(|error| error.code)?;
+    delete_protection::check_deletion(&broker.image(), topic).map_err(|error| error.code)?;
 
+    let offset = partition.prepare_deletion(&broker.runtime, offset, deadline).await?;
     let start = partition.delete_records(offset)?;
     Ok(Deletion { partition, start })
 }

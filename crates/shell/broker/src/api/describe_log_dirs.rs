@@ -7,7 +7,7 @@
 //! threads.
 //!
 //! Extension: reserved topic names request a report instead (`integrity_report.rs`,
-//! `tier_report.rs`).
+//! `tier_report.rs`), or ask about the erasure of a key (`erasure.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -28,7 +28,7 @@ use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::moves::Move;
 use headwater_storage::partition::Partition;
 
-use super::{ApiHandler, Close, Reply, Request, Row, integrity_report, tier_report};
+use super::{ApiHandler, Close, Reply, Request, Row, erasure, integrity_report, tier_report};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
@@ -36,6 +36,9 @@ pub const ROW: Row = Row { key: ApiKey::DescribeLogDirs, decides: ApiHandler::Br
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeLogDirsRequest = request.decode(body)?;
+    if let Some(reply) = erasure::answer(request, message.topics.as_deref().unwrap_or_default()) {
+        return Ok(reply);
+    }
     if !request.allows(AclOperation::Describe, Resource::Cluster) {
         let error_code = ErrorCode::ClusterAuthorizationFailed.code();
         let answer = DescribeLogDirsResponse { error_code, ..DescribeLogDirsResponse::default() };

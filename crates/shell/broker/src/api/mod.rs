@@ -53,6 +53,7 @@ mod describe_user_scram_credentials;
 mod elect_leaders;
 mod end_txn;
 mod envelope;
+mod erasure;
 mod expire_delegation_token;
 pub mod faults;
 mod fetch;

@@ -13,8 +13,7 @@ use headwater_storage::partition::{
 use headwater_tier::{RemoteLog, Span};
 
 use super::cache::ReadPurpose;
-use super::file::WindowFile;
-use super::{Extent, Miss, Reader};
+use super::{Extent, Miss, Reader, WindowFile};
 use crate::error::RemoteError;
 use crate::replica::Replica;
 

@@ -8,7 +8,6 @@
 mod cache;
 mod duplicates;
 mod fetch;
-mod file;
 mod search;
 
 use std::fmt::Display;
@@ -18,17 +17,20 @@ use std::time::Duration;
 
 use headwater_base::Offset;
 use headwater_runtime::sync::{Notify, Permits, lock};
+use headwater_storage::buffer_file::BufferFile;
 use headwater_storage::throttle::Throttle;
 use headwater_tier::RemoteSegment;
 use headwater_tier::layout::{Manifest, ObjectKind};
-use headwater_tier::window::{Corruption, WindowIndex};
+use headwater_tier::window::{Corruption, Window, WindowIndex};
 
 use crate::context::Context;
 use crate::error::RemoteError;
 use crate::segments::{get, get_indexes, invalid};
 use cache::{Cache, Lookup, ReadPurpose};
-use file::WindowFile;
 pub use search::TimeQuery;
+
+/// A downloaded range of a remote segment.
+type WindowFile = BufferFile<Window>;
 
 /// How many runs (byte ranges of a remote segment that are downloaded and cached as a unit) fit in
 /// the cache. A run's size is `headwater.remote.cache.bytes` divided by this, up to
@@ -332,7 +334,7 @@ impl Reader {
 
             lock(&open.window_ends)[extent.windows.end - 1] = Some(window.end_offset());
             let bytes = window.memory_bytes();
-            Ok((WindowFile(window), bytes))
+            Ok((BufferFile(window), bytes))
         };
 
         context.read_threads.run(verify).await

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use headwater_log::compact::{Cleanable, Reset};
+use headwater_log::compact::{Cleanable, Erasure, Reset};
 
 use crate::Storage;
 use crate::log_directory::LogDirectory;
@@ -18,6 +18,8 @@ pub(super) struct SelectedLog {
     pub(super) terms: CompactionSettings,
     /// The timestamp that the whole compaction uses as the current time, in milliseconds.
     pub(super) now_ms: i64,
+    /// Set if only erased records are to be removed.
+    pub(super) erasure: Option<Erasure>,
 }
 
 /// Selects the next log to compact, if any is due.
@@ -54,6 +56,7 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
                     range,
                     terms,
                     now_ms,
+                    erasure: None,
                 });
             }
         }

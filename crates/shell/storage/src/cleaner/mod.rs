@@ -4,6 +4,7 @@
 //! ```text
 //! choose.rs    selects the next log and its cleanable range
 //! work.rs      one compaction from its beginning to its checkpoint
+//! erasures.rs  removes the records of erased keys, also where compaction is disabled
 //! ```
 //!
 //! The configuration is read for each selection, so every `log.cleaner.` setting may change at any
@@ -19,6 +20,7 @@
 //! and the reason is logged once. Other logs are unaffected.
 
 mod choose;
+pub(crate) mod erasures;
 mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,7 +81,7 @@ impl Cleaner {
         self.state().gauges
     }
 
-    /// Whether a partition is being compacted.
+    /// Whether a partition is being compacted, or is losing erased records.
     #[must_use]
     pub fn is_at(&self, partition: TopicIdPartition) -> bool {
         self.state().in_progress.contains(&partition)
@@ -118,7 +120,10 @@ pub(crate) async fn run(storage: Arc<Storage>) {
             Some(chosen) => {
                 let storage = Arc::clone(&storage);
                 let id = chosen.partition.id;
-                storage.cleaner.state().in_progress.insert(id);
+                // An erasure may have begun during the selection.
+                if !storage.cleaner.state().in_progress.insert(id) {
+                    continue;
+                }
                 runtime.spawn_detached("compact a log", async move {
                     let again = work::compact(&storage, chosen, hash_key).await;
                     if !again {

@@ -50,12 +50,12 @@ pub(super) async fn compact(
     }
 }
 
-async fn run_compaction(
+pub(super) async fn run_compaction(
     storage: &Arc<Storage>,
     chosen: &SelectedLog,
     hash_key: [u64; 2],
 ) -> Result<Outcome, LogError> {
-    let SelectedLog { partition, directory, range, terms, now_ms } = chosen;
+    let SelectedLog { partition, directory, range, terms, now_ms, erasure } = chosen;
     let range = *range;
     let terms = *terms;
     let now_ms = *now_ms;
@@ -82,6 +82,9 @@ async fn run_compaction(
                 .map(|compaction| CompactionJob { compaction, old: Vec::new() })
         })
         .await?;
+    if let Some(erasure) = erasure {
+        under.compaction.erase(erasure.clone());
+    }
 
     loop {
         let rate = || storage.config().cleaner().io_max_bytes_per_second;
@@ -119,6 +122,7 @@ async fn run_compaction(
                     .moved(&storage.runtime, bytes, || Some(rate()), || false)
                     .await;
             }
+            Step::Over(outcome) if erasure.is_some() => return Ok(outcome),
             Step::Over(outcome) => {
                 let log = Arc::clone(partition);
                 let on_disk = Arc::clone(directory);

@@ -66,7 +66,7 @@ pub(crate) struct SharedJournal {
     combinable_syncs: AtomicU64,
     /// Notified once, when a journal would be worthwhile. Supports a single waiter.
     pub(crate) wanted: Notify,
-    /// Notified when the journal is full. Supports a single waiter.
+    /// Notified when the journal is full, or must be erased. Supports a single waiter.
     pub(crate) filled: Notify,
     queues: Mutex<Queues>,
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use headwater_base::config::SubjectNameStrategy;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, planted};
+use headwater_key_marks::Mark;
 use headwater_log::producer::gaps::Gap;
 use headwater_log::{Append, AppendContext, AppendError, LogError, Origin, ProducerError};
 use headwater_records::BatchHeader;
@@ -52,9 +53,34 @@ pub(super) struct AppendOptions {
     /// The `transaction.version` of a transaction marker; −1 for a data batch.
     transaction_version: i16,
     verification: Option<Verification>,
+    pub(super) mark: Option<MarkKind>,
+}
+
+/// Which of its [marks](headwater_key_marks) the leader appends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MarkKind {
+    /// It takes its key's next version, as a producer's record does.
+    Erasure,
+    /// It may use the disk's reserve, because retention waits for it.
+    Versions,
 }
 
 impl AppendOptions {
+    /// The options of a batch that is not validated as a producer's, and waits for its commit.
+    fn committed(origin: Origin) -> Self {
+        Self {
+            acks: Acks::All,
+            bulk: false,
+            origin,
+            is_copied: false,
+            gap_check: None,
+            waiter: Waiter::default(),
+            transaction_version: -1,
+            verification: None,
+            mark: None,
+        }
+    }
+
     /// Whether the batch comes from a producer, and so is subject to key versions.
     pub(super) fn is_produced(self) -> bool {
         self.origin == Origin::Client && !self.is_copied
@@ -241,6 +267,7 @@ impl Partition {
                     waiter,
                     transaction_version: -1,
                     verification,
+                    mark: None,
                 };
                 self.write_or_queue(
                     runtime,
@@ -282,16 +309,7 @@ impl Partition {
             let refused = Refused::with_message(refusal.error, refusal.message);
             return PendingAppend::Made(Err(self.refuse(refused, batches.len())));
         }
-        let options = AppendOptions {
-            acks: Acks::All,
-            bulk: false,
-            origin: Origin::Client,
-            is_copied: true,
-            gap_check: None,
-            waiter: Waiter::default(),
-            transaction_version: -1,
-            verification: None,
-        };
+        let options = AppendOptions { is_copied: true, ..AppendOptions::committed(Origin::Client) };
         self.write_or_queue(runtime, batches, -1, options, None, reservation)
     }
 
@@ -344,16 +362,29 @@ impl Partition {
             return PendingAppend::Made(Err(Refused::code(ErrorCode::MessageTooLarge)));
         }
         let options = AppendOptions {
-            acks: Acks::All,
-            bulk: false,
-            origin: Origin::Coordinator,
-            is_copied: false,
-            gap_check: None,
             waiter: Waiter::Patient,
             transaction_version,
             verification,
+            ..AppendOptions::committed(Origin::Coordinator)
         };
         self.write_or_queue(runtime, batch, -1, options, None, None)
+    }
+
+    /// Appends a mark, which names `version` if there is one.
+    pub(super) fn append_mark(
+        self: &Arc<Self>,
+        runtime: &Runtime,
+        mark: &Mark,
+        version: Option<u64>,
+    ) -> PendingAppend {
+        let (kind, origin) = match mark {
+            Mark::Erasure(_) => (MarkKind::Erasure, Origin::Client),
+            Mark::Versions(_) => (MarkKind::Versions, Origin::Coordinator),
+        };
+        let is_compacted = self.settings.load().topic.cleanup_compact;
+        let mut batch = mark.batch(version, is_compacted, runtime.wall_clock_ms());
+        let options = AppendOptions { mark: Some(kind), ..AppendOptions::committed(origin) };
+        self.write_or_queue(runtime, &mut batch, -1, options, None, None)
     }
 
     /// Writes a checked batch to the log, if this node leads the partition at that moment.
@@ -441,7 +472,7 @@ impl Partition {
         {
             return (Err(Refused::code(ErrorCode::NotLeaderOrFollower)), Wakes::default());
         }
-        if !self.take_room(batch.len() as u64) {
+        if options.mark != Some(MarkKind::Versions) && !self.take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
         }
 

@@ -12,7 +12,7 @@ use super::{CompactionSettings, Partition, State};
 impl State {
     /// A damaged log is not compacted, because the damaged range would become indistinguishable
     /// from a normal compaction gap.
-    fn is_compactable(&self, partition: &Partition) -> bool {
+    pub(super) fn is_compactable(&self, partition: &Partition) -> bool {
         self.check_open(partition).is_ok()
             && self.log.damage().is_empty()
             && !self.log.has_missing_batches()

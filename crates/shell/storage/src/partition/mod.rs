@@ -163,6 +163,7 @@ struct State {
     /// Set if this follower has copied its log from the start since the broker started.
     catch_up: Option<CatchUp>,
     rebuilds: Rebuilds,
+    kept_versions: keys::KeptVersions,
     waiters: Waiters,
     watches: Watches,
     /// Transactions that may begin in this partition once the coordinator has verified them.
@@ -250,6 +251,7 @@ impl Partition {
             is_under_replicated: false,
             catch_up: None,
             rebuilds: Rebuilds::default(),
+            kept_versions: keys::KeptVersions::default(),
             waiters: Waiters::default(),
             watches: Watches::default(),
             verifications: Verifications::default(),

@@ -192,6 +192,9 @@ impl Partition {
         state.log = log;
         state.unflushed_since_ms = None;
         self.directory.store(Arc::clone(directory));
+        // The copy may be older than the last erasure, so it carries them out itself.
+        self.keys.progress_changed();
+        directory.keys_changed.notify_one();
 
         Ok(Swapped::Done)
     }

@@ -13,7 +13,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Reservation, lock, oneshot};
 
-use super::append::AppendOptions;
+use super::append::{AppendOptions, MarkKind};
 use super::{AppendResult, Partition, PendingAppend, Refused};
 
 /// Maximum number of queued appends per partition.
@@ -119,8 +119,11 @@ impl Partition {
             let write = |batch: &mut [u8], check| {
                 self.write(runtime, batch, log_append_time_ms, options, check)
             };
+            let is_erasure = options.mark == Some(MarkKind::Erasure);
             let result = match options.is_produced() && self.has_key_versions() {
-                true => self.check_keys_and_write(&mut batch, |batch, it| write(batch, Some(it))),
+                true => self.check_keys_and_write(&mut batch, is_erasure, |batch, it| {
+                    write(batch, Some(it))
+                }),
                 false => write(&mut batch, None),
             };
             drop((batch, reservation));

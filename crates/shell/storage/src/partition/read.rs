@@ -170,6 +170,19 @@ impl Partition {
         request: &ReadRequest,
         park: Option<&Arc<ParkedFetch>>,
     ) -> Result<PartitionRead, NotCached> {
+        match request.bound != FetchBound::LogEnd && self.has_key_versions() {
+            true => self.read_unerased(mode, request, park),
+            false => self.read_stored(mode, request, park),
+        }
+    }
+
+    /// Reads the batches as they are stored, even if they have erased records.
+    pub(super) fn read_stored(
+        self: &Arc<Self>,
+        mode: ReadMode,
+        request: &ReadRequest,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> Result<PartitionRead, NotCached> {
         let (mut park, mut inspected) = (park, false);
         for _ in 0..MAX_LOOKS {
             if let Some(read) = self.try_read(mode, request, park.take(), &mut inspected)? {

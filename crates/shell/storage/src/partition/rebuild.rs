@@ -273,6 +273,7 @@ impl Partition {
 
             // The leader may have compacted less of the log than this replica had.
             directory.checkpoints.write_cleaner_offset(&*directory.disk, &**self, None)?;
+            self.repeat_erasures()?;
             log.replace_with(new, &self.name, now_ms)?;
             tracing::info!(partition = %self.name, bytes = rebuild.bytes, "rebuilt the log");
 

@@ -257,7 +257,7 @@ impl Partition {
         let planned = planned.map_err(|error| self.disk_failed("a repair", error))?;
         let repair = planned.ok_or(FollowError::Outdated)?;
 
-        let repaired = self.run_repair(&repair, fetched);
+        let repaired = self.repeat_erasures().and_then(|()| self.run_repair(&repair, fetched));
         match repaired.map_err(|error| self.disk_failed("a repair", error))? {
             Repaired::Not(why) => return Err(FollowError::Corrupt(Corruption::Repair(why))),
             Repaired::Partly => self.state().handover.repaired(false),

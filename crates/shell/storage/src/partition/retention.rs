@@ -7,8 +7,9 @@ use std::time::Duration;
 use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_log::{DeletableSegment, LogError, Reason, Removal, SetAside, SyncKind};
+use headwater_runtime::{Runtime, Tick};
 
-use super::Partition;
+use super::{Partition, State};
 use crate::log_directory::LogDirectory;
 
 /// Segments that were removed from a log. Their files are renamed, and are deleted after a delay
@@ -23,10 +24,33 @@ pub struct Retired {
 }
 
 impl Partition {
+    /// The offset up to which segments may be deleted for this reason. With key versions, a follower
+    /// only adopts its leader's log start.
+    fn deletable_end(&self, state: &State, reason: Reason) -> Offset {
+        match reason != Reason::Start && self.has_key_versions() {
+            true => state.versions_kept_to().min(state.high_watermark),
+            false => state.high_watermark,
+        }
+    }
+
     fn is_breached(&self, reason: Reason, now_ms: i64) -> Result<bool, LogError> {
         let state = self.state();
         Ok(state.check_open(self).is_ok()
-            && !state.log.breached(reason, state.high_watermark, now_ms)?.is_empty())
+            && !state.log.breached(reason, self.deletable_end(&state, reason), now_ms)?.is_empty())
+    }
+
+    /// The end of the segments that breach the topic's retention, if there are any. It closes the
+    /// active one if that does, so that the next append does not renew it. Runs on an I/O thread.
+    pub(crate) fn expired_end(&self, now_ms: i64) -> Option<Offset> {
+        let _reshaping = self.reshaping();
+        let mut state = self.state();
+        state.check_leads(self).ok()?;
+        // The ordinary round of retention reports errors of the disk.
+        let (count, _) = state.log.deletable_segments(state.high_watermark, now_ms).ok()??;
+        if count == state.log.segment_bases().len() {
+            state.log.roll(now_ms).ok()?;
+        }
+        state.log.segment_bases().nth(count)
     }
 
     /// Removes the segments that breach the topic's retention settings. Runs on an I/O thread.
@@ -52,7 +76,8 @@ impl Partition {
                     return Ok(retired);
                 }
 
-                let mut deletable = state.log.breached(reason, state.high_watermark, now_ms)?;
+                let end = self.deletable_end(&state, reason);
+                let mut deletable = state.log.breached(reason, end, now_ms)?;
                 if deletable.is_empty() {
                     continue;
                 }
@@ -145,26 +170,56 @@ impl Partition {
         }
     }
 
+    /// The log start offset that a deletion of the records before `offset` would set.
+    fn check_deletion(&self, state: &State, offset: Offset) -> Result<Offset, ErrorCode> {
+        state.check_leads(self)?;
+        let topic = &self.settings.load().topic;
+        if topic.cleanup_compact && !topic.cleanup_delete && !topic.headwater_copy {
+            return Err(ErrorCode::PolicyViolation);
+        }
+        let start = if offset == Offset::NONE { state.high_watermark } else { offset };
+        if start < Offset::ZERO || start > state.high_watermark {
+            return Err(ErrorCode::OffsetOutOfRange);
+        }
+        Ok(start)
+    }
+
+    /// Whether this log has to keep its keys' versions. A copy gets them from its source.
+    fn keeps_versions(&self) -> bool {
+        self.has_key_versions() && !self.settings.load().topic.headwater_copy
+    }
+
+    /// Keeps the key versions that [`Partition::delete_records`] would delete, and returns the offset
+    /// to pass to it.
+    ///
+    /// # Errors
+    /// As [`Partition::delete_records`] and [`Partition::keep_versions`].
+    pub async fn prepare_deletion(
+        self: &Arc<Self>,
+        runtime: &Runtime,
+        offset: Offset,
+        deadline: Tick,
+    ) -> Result<Offset, ErrorCode> {
+        if !self.keeps_versions() {
+            return Ok(offset);
+        }
+        let start = self.check_deletion(&self.state(), offset)?;
+        self.keep_versions(runtime, start, deadline).await.map(|()| start)
+    }
+
     /// Advances the log start offset to `offset` (−1 for the high watermark) and returns that
     /// offset. [`Partition::wait_for_deletion`] waits for the followers. The next retention check
     /// deletes the files.
     ///
     /// # Errors
     /// OFFSET_OUT_OF_RANGE above the high watermark or for other negative offsets; POLICY_VIOLATION
-    /// for compact-only topics and those with key versions. Also fails if the partition is offline
-    /// or this node is not its leader.
+    /// for compact-only topics. Also fails if the partition is offline or this node is not its
+    /// leader, or with key versions has not been since [`Partition::prepare_deletion`].
     pub fn delete_records(&self, offset: Offset) -> Result<Offset, ErrorCode> {
         let mut state = self.state();
-        state.check_leads(self)?;
-        let topic = &self.settings.load().topic;
-        let is_kept =
-            topic.headwater_key_versions || topic.cleanup_compact && !topic.cleanup_delete;
-        if is_kept && !topic.headwater_copy {
-            return Err(ErrorCode::PolicyViolation);
-        }
-        let start = if offset == Offset::NONE { state.high_watermark } else { offset };
-        if start < Offset::ZERO || start > state.high_watermark {
-            return Err(ErrorCode::OffsetOutOfRange);
+        let start = self.check_deletion(&state, offset)?;
+        if self.keeps_versions() && start > state.versions_kept_to() {
+            return Err(ErrorCode::NotLeaderOrFollower);
         }
         match state.log.increase_log_start_offset(start) {
             Ok(moved) => {

@@ -113,8 +113,17 @@ impl Replicas {
             overrides.insert("remote.log.delete.on.disable".to_owned(), "true".to_owned());
         }
 
+        // With key versions, the node's retention does not apply, but the topic's own does.
+        let mut values = node.topic_values(&overrides);
+        if values.headwater_key_versions {
+            let own =
+                |name| overrides.get(name).and_then(|it| it.trim().parse().ok()).unwrap_or(-1);
+            [values.retention_ms, values.retention_bytes] =
+                key_versions::RETENTION_SETTINGS.map(own);
+        }
+
         PartitionSettings {
-            topic: node.topic_values(&overrides),
+            topic: values,
             partition_count: image
                 .topics
                 .by_name(topic)

@@ -1,4 +1,4 @@
-//! Conditional appends and reads by key.
+//! Conditional appends, reads by key, and the versions of keys whose records are deleted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use headwater_storage::partition::{
 
 use crate::support::{TestPartition, now, with_node, with_one};
 
-const ON: (&str, &str) = (SETTING, "true");
+pub const ON: (&str, &str) = (SETTING, "true");
 
 /// Encodes records such as `ada@2`. One without `@` names no version, and `-` has no key.
 fn batch(options: BatchOptions, records: &str) -> Vec<u8> {
@@ -28,13 +28,14 @@ fn batch(options: BatchOptions, records: &str) -> Vec<u8> {
         let (key, version) = record.split_once('@').map_or((record, None), |it| (it.0, Some(it.1)));
         let header =
             version.map(|it| Header { key: HEADER.as_bytes(), value: Some(it.as_bytes()) });
-        let value = (key != "gone").then_some(&b"value"[..]);
-        builder.append(1, (key != "-").then_some(key.as_bytes()), value, header.as_slice());
+        let value = (key != "gone").then(|| format!("value of {key}").into_bytes());
+        let key = (key != "-").then_some(key.as_bytes());
+        builder.append(1, key, value.as_deref(), header.as_slice());
     }
     builder.build()
 }
 
-fn of_producer(id: i64, sequence: i32) -> BatchOptions {
+pub fn of_producer(id: i64, sequence: i32) -> BatchOptions {
     BatchOptions {
         producer_id: ProducerId(id),
         producer_epoch: ProducerEpoch(0),
@@ -44,41 +45,41 @@ fn of_producer(id: i64, sequence: i32) -> BatchOptions {
 }
 
 /// A test's access to one partition.
-struct Store(Runtime, Arc<Partition>);
+pub struct Store(pub Runtime, pub Arc<Partition>);
 
 impl Store {
-    fn of(one: &TestPartition) -> Self {
+    pub fn of(one: &TestPartition) -> Self {
         Self(one.runtime.clone(), Arc::clone(&one.partition))
     }
 
-    fn start(&self, options: BatchOptions, records: &str, acks: Acks) -> PendingAppend {
+    pub fn start(&self, options: BatchOptions, records: &str, acks: Acks) -> PendingAppend {
         self.1.append(&self.0, &mut batch(options, records), acks, 9, ProduceOptions::default())
     }
 
-    async fn finish(&self, append: PendingAppend) -> Result<i64, Refused> {
+    pub async fn finish(&self, append: PendingAppend) -> Result<i64, Refused> {
         let deadline = self.0.now() + Duration::from_secs(60);
         Ok(append.committed(&self.0, deadline).await?.base_offset.0)
     }
 
-    async fn send(&self, options: BatchOptions, records: &str) -> Result<i64, Refused> {
+    pub async fn send(&self, options: BatchOptions, records: &str) -> Result<i64, Refused> {
         self.finish(self.start(options, records, Acks::All)).await
     }
 
-    async fn write(&self, records: &str) -> i64 {
+    pub async fn write(&self, records: &str) -> i64 {
         self.send(BatchOptions::default(), records).await.unwrap()
     }
 
-    async fn refusal(&self, records: &str) -> Refused {
+    pub async fn refusal(&self, records: &str) -> Refused {
         self.send(BatchOptions::default(), records).await.unwrap_err()
     }
 
     /// The key's version in the conflict that these records have.
-    async fn conflict(&self, records: &str) -> Option<u64> {
+    pub async fn conflict(&self, records: &str) -> Option<u64> {
         version_in_conflict(&self.refusal(records).await.message?)
     }
 
     /// Writes a batch of a transaction, as its coordinator has allowed.
-    async fn transact(&self, id: i64, sequence: i32, records: &str) -> Result<i64, Refused> {
+    pub async fn transact(&self, id: i64, sequence: i32, records: &str) -> Result<i64, Refused> {
         let mut bytes =
             batch(BatchOptions { transactional: true, ..of_producer(id, sequence) }, records);
         let transaction = TransactionalBatch::of(&bytes).unwrap();
@@ -87,7 +88,7 @@ impl Store {
         self.finish(self.1.append(&self.0, &mut bytes, Acks::All, 9, options)).await
     }
 
-    async fn end(&self, id: i64, commit: bool) {
+    pub async fn end(&self, id: i64, commit: bool) {
         let producer = (ProducerId(id), ProducerEpoch(0));
         let marker = TransactionMarker { commit, coordinator_epoch: 0 };
         let mut bytes = marker.batch(Offset(0), LeaderEpoch::NONE, producer, 1);
@@ -119,13 +120,27 @@ impl Store {
     }
 
     /// A key's history as text, such as `2: 0@1 3@2`.
-    fn history(&self, key: &str, start: KeyStart) -> String {
+    pub fn history(&self, key: &str, start: KeyStart) -> String {
         let (version, records) = self.read(key, start).unwrap();
         let records = records.iter().map(|(offset, version)| format!(" {offset}@{version}"));
         format!("{version}:{}", String::from_iter(records))
     }
 
-    async fn flush(&self) -> Vec<String> {
+    /// Deletes the records before `offset`, as DeleteRecords does.
+    pub async fn delete(&self, offset: i64) -> Result<Offset, ErrorCode> {
+        let deadline = self.0.now() + Duration::from_secs(5);
+        self.1.delete_records(self.1.prepare_deletion(&self.0, Offset(offset), deadline).await?)
+    }
+
+    /// Derives the index again, as on a new replica, which has only the log.
+    pub async fn lose_index(&self) {
+        let settings = PartitionSettings::clone(&self.1.settings());
+        self.1.configure(sample::settings(&[("retention.ms", "-1")]));
+        assert_eq!(self.flush().await, [""; 0]);
+        self.1.configure(settings);
+    }
+
+    pub async fn flush(&self) -> Vec<String> {
         self.1.flush_key_index();
         self.0.sleep(Duration::from_secs(5)).await;
         let files = self.1.directory().disk.list("t-0").unwrap();
@@ -133,7 +148,7 @@ impl Store {
     }
 }
 
-const ALL: KeyStart = KeyStart::Version(0);
+pub const ALL: KeyStart = KeyStart::Version(0);
 
 #[test]
 fn only_the_next_version_is_appended_and_a_refusal_writes_nothing() {
@@ -300,7 +315,7 @@ fn lost_and_damaged_files_are_derived_again() {
 }
 
 #[test]
-fn the_last_version_outlives_retention_compaction_and_tombstone_expiry() {
+fn the_last_version_outlives_default_retention_compaction_and_tombstone_expiry() {
     let defaults = [
         ("log.cleaner.backoff.ms", "100"),
         ("log.flush.offset.checkpoint.interval.ms", "500"),
@@ -326,15 +341,81 @@ fn the_last_version_outlives_retention_compaction_and_tombstone_expiry() {
             store.write("bob").await;
             node.runtime.sleep(Duration::from_millis(100)).await;
         }
-        assert_eq!(store.1.delete_records(Offset(4)), Err(ErrorCode::PolicyViolation));
         let left = Vec::from_iter(node.read_all().into_iter().map(|(offset, ..)| offset));
         assert!(left.starts_with(&[2, 3]) && left.len() < 20, "{left:?}");
 
-        // A new replica has only the log.
-        store.1.configure(sample::settings(&[("retention.ms", "-1")]));
-        assert_eq!(store.flush().await, [""; 0]);
-        store.1.configure(sample::settings(&configs));
+        store.lose_index().await;
         assert_eq!([store.history("gone", ALL), store.history("ada", ALL)], ["2: 2@2", "2: 3@2"]);
         assert_eq!(store.conflict("gone@1").await, Some(2));
+    });
+}
+
+#[test]
+fn versions_outlive_the_deletion_of_their_records_and_of_the_marks_that_keep_them() {
+    with_one(&[ON, ("max.message.bytes", "320")], |one| async move {
+        let store = Store::of(&one);
+        store.write("ada bob ada eve kim").await;
+        assert_eq!(store.1.delete_records(Offset(3)), Err(ErrorCode::NotLeaderOrFollower));
+
+        // Only the keys without a later record need a mark, and two of them fit into one.
+        assert_eq!(store.delete(1).await, Ok(Offset(1)));
+        assert_eq!(one.partition.extent().1, Offset(5));
+        assert_eq!(store.delete(4).await, Ok(Offset(4)));
+        assert_eq!(one.partition.extent().1, Offset(7));
+        assert_eq!([store.history("ada", ALL), store.history("kim", ALL)], ["2:", "1: 4@1"]);
+
+        for _ in 0..3 {
+            store.write("bob").await;
+            store.delete(-1).await.unwrap();
+            assert_eq!(store.flush().await.len(), 1);
+            store.lose_index().await;
+        }
+        for (key, version) in [("ada", 2), ("bob", 4), ("eve", 1), ("kim", 1)] {
+            assert_eq!(store.conflict(&format!("{key}@1")).await, Some(version), "{key}");
+        }
+        let offset = store.write("ada@3 new@1").await;
+        assert_eq!(store.history("ada", ALL), format!("3: {offset}@3"));
+    });
+}
+
+#[test]
+fn a_deletion_waits_for_an_open_transaction_and_continues_after_its_timeout() {
+    with_one(&[ON], |one| async move {
+        let store = Store::of(&one);
+        store.write("ada@1 bob@1").await;
+        store.transact(1, 0, "ada@2").await.unwrap();
+        assert_eq!(store.delete(-1).await, Err(ErrorCode::RequestTimedOut));
+        assert_eq!(one.partition.extent().0, Offset(0));
+
+        // The marks that are written by now hide no record, and end no transaction's versions.
+        assert_eq!(store.history("bob", KeyStart::Last), "1: 1@1");
+        store.transact(1, 1, "ada@3").await.unwrap();
+        store.end(1, true).await;
+        store.delete(-1).await.unwrap();
+        store.lose_index().await;
+        assert_eq!([store.history("ada", ALL), store.history("bob", ALL)], ["3:", "1:"]);
+    });
+}
+
+#[test]
+fn retention_deletes_the_records_of_a_quiet_topic_and_keeps_their_versions() {
+    let defaults = [("log.initial.task.delay.ms", "0"), ("log.retention.check.interval.ms", "200")];
+    with_node(&defaults, |mut node| async move {
+        let partition = node.create_topic(&[ON, ("retention.ms", "3000")]).await;
+        let store = Store(node.runtime.clone(), partition);
+        let _syncs = housekeeping::spawn_lazy_syncs(&node.storage);
+        let _tasks = node.storage.spawn_tasks(&node.storage.config());
+
+        store.write("ada ada bob").await;
+        node.runtime.sleep(Duration::from_secs(1)).await;
+        assert_eq!(store.1.extent(), (Offset(3), Offset(4)));
+
+        // The mark expires too, and is replaced once in each period.
+        node.runtime.sleep(Duration::from_secs(7)).await;
+        assert_eq!(store.1.extent(), (Offset(5), Offset(6)));
+        assert_eq!(
+            [store.conflict("ada@1").await, store.conflict("bob@1").await],
+            [Some(2), Some(1)]
+        );
     });
 }

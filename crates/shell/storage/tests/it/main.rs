@@ -4,6 +4,7 @@
 mod cleaner;
 mod commits;
 mod committer;
+mod erasure;
 mod follower;
 mod keys;
 mod leader;

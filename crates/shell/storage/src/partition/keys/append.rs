@@ -45,7 +45,9 @@ fn refusal(batch_index: i32, violation: &Violation) -> (Refused, Offset) {
     let message = violation.to_string();
     let decided_at = match violation {
         Violation::Undecided => return (Refused::with_message(RETRY, message), Offset::NONE),
-        Violation::Conflict { current, .. } | Violation::Reserved { current } => current.decided_at,
+        Violation::Conflict { current, .. }
+        | Violation::Erased { current }
+        | Violation::Reserved { current } => current.decided_at,
         _ => Offset::NONE,
     };
     let records = vec![RecordError { batch_index, message: message.clone() }];
@@ -58,6 +60,7 @@ impl Partition {
     pub(in crate::partition) fn check_keys_and_write(
         self: &Arc<Self>,
         batch: &mut [u8],
+        is_erasure: bool,
         write: impl FnOnce(&mut [u8], KeyCheck) -> AppendResult,
     ) -> AppendResult {
         let scratch = &mut Scratch::new();
@@ -69,7 +72,7 @@ impl Partition {
         let view = BatchView::parse(batch).map_err(|_| Refused::code(ErrorCode::CorruptMessage))?;
 
         let (end, verdict) = match self.current_index(slot, scratch) {
-            Ok(index) => (index.end_offset(), index.check(&view, log_start, scratch)),
+            Ok(index) => (index.end_offset(), index.check(&view, is_erasure, log_start, scratch)),
             Err(unusable) => return write(batch, unusable.into()),
         };
         let mut check = KeyCheck { basis: Some((end, truncations)), refusal: None };
@@ -81,6 +84,9 @@ impl Partition {
             Err(error) => check = self.index_failed(slot, &error).into(),
         }
 
+        if is_erasure {
+            self.keys.forget_marks();
+        }
         let batch = numbered.as_deref_mut().unwrap_or(batch);
         let result = write(batch, check);
         // A duplicate has an earlier offset. After an error here, the next use reads the log.
@@ -88,6 +94,7 @@ impl Partition {
             && let Ok(header) = BatchHeader::parse(batch)
         {
             let _ = self.extend_index(slot, (batch, header.next_offset()), truncations, scratch);
+            let _ = self.note_marks(slot);
         }
         result
     }

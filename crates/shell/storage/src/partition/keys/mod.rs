@@ -1,5 +1,7 @@
 //! Key versions (`headwater.key.versions`): conditional appends (`append.rs`), reads by key
-//! (`read.rs`), and the files of the index that both use (`upkeep.rs`).
+//! (`read.rs`), and the files of the index that both use (`upkeep.rs`). The erasure of a key is a
+//! mark in the log (`erase.rs`), which hides the key's records from consumers (`hide.rs`) until they
+//! are removed. Before retention deletes records, other marks keep their versions (`keep.rs`).
 //!
 //! Every replica derives its index by reading its own log, so replication, truncation and recovery
 //! do not know of it. Before each use the index is compared with the log and brought to its end.
@@ -11,14 +13,18 @@
 //! The index's lock is taken before the partition's other locks.
 
 mod append;
+mod erase;
+mod hide;
+mod keep;
 mod read;
 mod upkeep;
 
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, Offset, planted};
+use headwater_log::LogSlice;
 use headwater_log::keys::{KeyError, KeyIndex, LogMark, Placement, Visible};
 use headwater_records::{Scratch, batches};
 use headwater_runtime::sync::oneshot;
@@ -26,6 +32,7 @@ use headwater_runtime::sync::oneshot;
 use super::{Committed, FetchBound, Partition, ReadRequest, State, Waiter};
 
 pub(super) use append::KeyCheck;
+pub(super) use keep::KeptVersions;
 pub use read::{KeyRead, KeyReadRequest};
 
 /// How many bytes of the log the index reads at a time.
@@ -43,6 +50,10 @@ pub(super) struct Keys {
     is_upkeep_running: AtomicBool,
     /// Whether the next upkeep flushes the index however little it has.
     is_flush_forced: AtomicBool,
+    /// Whether the log may have regained records that the index has never seen.
+    is_incomplete: AtomicBool,
+    /// What consumers need to know of the index. No other lock is taken under this one.
+    marks: Mutex<hide::Marks>,
 }
 
 #[derive(Default)]
@@ -72,6 +83,17 @@ enum Unusable {
     Failed(ErrorCode),
 }
 
+impl Unusable {
+    /// The error of a read by key.
+    fn code(self) -> ErrorCode {
+        match self {
+            Self::Behind => ErrorCode::OffsetNotAvailable,
+            Self::Misplaced => ErrorCode::PolicyViolation,
+            Self::Failed(code) => code,
+        }
+    }
+}
+
 impl Partition {
     /// Whether the topic has `headwater.key.versions=true`.
     #[must_use]
@@ -84,9 +106,12 @@ impl Partition {
     }
 
     fn visible(&self) -> Visible {
-        let log = &self.state().log;
+        // An erasure and a repair also advance the log's compacted offset, but not the cleaner's.
         let is_compacted = self.settings.load().topic.cleanup_compact;
-        let compacted_to = if is_compacted { log.compacted_to() } else { Offset::ZERO };
+        let cleaned_to =
+            is_compacted.then(|| self.directory().checkpoints.cleaner_offset(&self.name));
+        let log = &self.state().log;
+        let compacted_to = log.compacted_to().min(cleaned_to.flatten().unwrap_or(Offset::ZERO));
         Visible { log_start: log.log_start_offset(), compacted_to }
     }
 
@@ -96,14 +121,21 @@ impl Partition {
         slot: &'a mut Slot,
         scratch: &mut Scratch,
     ) -> Result<&'a KeyIndex, Unusable> {
+        self.catch_up_index(slot, scratch)?;
+        let index = slot.index.as_deref().ok_or(Unusable::Behind)?;
+        if index.has_misplaced_keys(self.extent().0) { Err(Unusable::Misplaced) } else { Ok(index) }
+    }
+
+    /// Brings the index to the log's end within a request's limits, or else starts the upkeep.
+    fn catch_up_index(
+        self: &Arc<Self>,
+        slot: &mut Slot,
+        scratch: &mut Scratch,
+    ) -> Result<(), Unusable> {
         for _ in 0..MAX_REQUEST_STEPS {
             match self.index_step(slot, MAX_REQUEST_OFFSETS, scratch) {
                 Ok(false) => {}
-                Ok(true) => {
-                    let index = slot.index.as_deref().ok_or(Unusable::Behind)?;
-                    let is_misplaced = index.has_misplaced_keys(self.extent().0);
-                    return if is_misplaced { Err(Unusable::Misplaced) } else { Ok(index) };
-                }
+                Ok(true) => return Ok(()),
                 Err(Unusable::Behind) => break,
                 Err(unusable) => return Err(unusable),
             }
@@ -120,6 +152,10 @@ impl Partition {
         max_lag: i64,
         scratch: &mut Scratch,
     ) -> Result<bool, Unusable> {
+        if self.keys.is_incomplete.swap(false, Ordering::AcqRel) {
+            slot.discard();
+            slot.ignores_files = true;
+        }
         let Some(index) = &mut slot.index else {
             return self.open_index(slot).map(|()| false);
         };
@@ -134,6 +170,7 @@ impl Partition {
                 return Err(Unusable::Behind);
             }
 
+            index.skip_deleted(&state.log);
             let (from, log_end) = (index.end_offset(), state.log.log_end_offset());
             if from == log_end {
                 index.abort_lost_transactions(&state.log);
@@ -145,7 +182,7 @@ impl Partition {
                 log_end - from < 4,
                 return Ok(true)
             );
-            (from.max(state.log.log_start_offset()), log_end, state.truncations)
+            (from, log_end, state.truncations)
         };
         if log_end - from > max_lag {
             return Err(Unusable::Behind);
@@ -210,7 +247,10 @@ impl Partition {
             // The other errors describe this read, and would mislead a producer.
             _ => return Err(ErrorCode::KafkaStorageError),
         };
+        self.read_slice(&slice)
+    }
 
+    fn read_slice(&self, slice: &LogSlice) -> Result<Vec<u8>, ErrorCode> {
         let mut bytes = vec![0; slice.len as usize];
         match slice.file.read_at(&mut bytes, slice.position) {
             Ok(count) if count == bytes.len() && batches(&bytes).all(|it| it.is_ok()) => Ok(bytes),
@@ -225,6 +265,7 @@ impl Partition {
     /// Discards the index after an error. It is derived again if its files are at fault.
     fn index_failed(&self, slot: &mut Slot, error: &KeyError) -> Unusable {
         slot.discard();
+        self.keys.forget_marks();
         slot.ignores_files = match error {
             KeyError::Damaged(_) => true,
             KeyError::Log(error) => !error.is_passing(),

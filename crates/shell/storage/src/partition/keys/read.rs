@@ -5,7 +5,8 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::key_versions::KeyStart;
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::keys::{KeyVersion, select_records};
+use headwater_key_marks::KeyHash;
+use headwater_log::keys::{KeyVersion, Visible, select_records};
 use headwater_records::{BatchView, Scratch};
 use headwater_runtime::sync::{lock, oneshot};
 
@@ -61,13 +62,10 @@ impl Partition {
         }
 
         let scratch = &mut Scratch::new();
-        let (last, offsets) = self.locate_key(request, scratch).map_err(|why| match why {
-            Unusable::Behind => ErrorCode::OffsetNotAvailable,
-            Unusable::Misplaced => ErrorCode::PolicyViolation,
-            Unusable::Failed(code) => code,
-        })?;
+        let (last, offsets, last_erasure) =
+            self.locate_key(request, scratch).map_err(Unusable::code)?;
 
-        let (mut records, mut log_bytes) = (Vec::new(), 0);
+        let (mut records, mut log_bytes, mut has_missed) = (Vec::new(), 0, false);
         let mut from = offsets.first().copied().unwrap_or(last.offset + 1);
         for offset in offsets {
             if offset < from {
@@ -81,13 +79,21 @@ impl Partition {
             let bytes = self.read_batches(offset, 0)?;
             log_bytes += bytes.len();
             from = offset + 1;
-            // If compaction has removed the record's batch, this is a later and maybe aborted one.
+            let before = records.len();
+            // If the cleaner has removed the record's batch, this is a later and maybe aborted one.
             if let Some(batch) = BatchView::parse(&bytes).ok().filter(|it| it.base_offset <= offset)
             {
                 let selected = select_records(&batch, &request.key, offset, scratch);
                 records.extend(selected.map_err(|_| ErrorCode::CorruptMessage)?);
                 from = batch.next_offset();
             }
+            has_missed |= records.len() == before;
+        }
+
+        // An erasure that has overtaken this read would leave it with a part of the old history.
+        let present = || lock(&self.keys.slot).index.as_ref().map(|index| index.last_erasure());
+        if has_missed && present() != Some(last_erasure) {
+            return Err(ErrorCode::OffsetNotAvailable);
         }
 
         // In one leader epoch the log only grows.
@@ -100,18 +106,23 @@ impl Partition {
         Ok(KeyRead { version: last.version, records, next, commit })
     }
 
-    /// The key's last record, and the offsets of the first records to read.
+    /// The key's last record, the offsets of the first records to read, and the partition's last
+    /// erasure.
     fn locate_key(
         self: &Arc<Self>,
         KeyReadRequest { key, start, .. }: &KeyReadRequest,
         scratch: &mut Scratch,
-    ) -> Result<(KeyVersion, Vec<Offset>), Unusable> {
+    ) -> Result<(KeyVersion, Vec<Offset>, Offset), Unusable> {
         let slot = &mut *lock(&self.keys.slot);
+        self.catch_up_index(slot, scratch)?;
+        let (key, visible) = (KeyHash::of(key), self.visible());
+        let erased_to = self.note_marks(slot)?.mark_of(key);
+        let unerased = Visible { log_start: visible.log_start.max(erased_to), ..visible };
+
         let index = self.current_index(slot, scratch)?;
-        let visible = self.visible();
-        let located = index
-            .version(key, visible.log_start)
-            .and_then(|last| Ok((last, index.offsets(key, *start, visible, MAX_OFFSETS)?)));
+        let located = index.version(key, visible.log_start).and_then(|last| {
+            Ok((last, index.offsets(key, *start, unerased, MAX_OFFSETS)?, index.last_erasure()))
+        });
         located.map_err(|error| self.index_failed(slot, &error))
     }
 }

@@ -33,12 +33,15 @@ struct Upkeep {
 }
 
 impl Partition {
-    /// Starts the upkeep of the key index if the log has grown enough by `bytes`.
+    /// Starts the upkeep of the key index if the log has grown enough by `bytes`. The search for
+    /// erasures starts it a moment later in any case.
     pub(in crate::partition) fn note_key_growth(self: &Arc<Self>, bytes: u64) {
+        if bytes == 0 || !self.has_key_versions() {
+            return;
+        }
+        self.directory().keys_changed.notify_one();
         let appended = &self.keys.appended_bytes;
-        if self.has_key_versions()
-            && appended.fetch_add(bytes, Ordering::Relaxed) + bytes >= GROWTH_BYTES
-        {
+        if appended.fetch_add(bytes, Ordering::Relaxed) + bytes >= GROWTH_BYTES {
             appended.store(0, Ordering::Relaxed);
             self.start_key_upkeep();
         }
@@ -101,13 +104,21 @@ impl Partition {
         upkeep.is_flush_forced |= self.keys.is_flush_forced.swap(false, Ordering::SeqCst);
         if !self.has_key_versions() {
             lock(&self.keys.slot).discard();
-            self.in_directory(|disk, dir| remove_runs_except(disk, dir, &BTreeSet::new()))?;
+            self.keys.forget_marks();
+            self.in_directory(|disk, dir| {
+                self.repeat_erasures()?;
+                remove_runs_except(disk, dir, &BTreeSet::new())
+            })?;
             return Ok(false);
         }
 
         let (stepped, is_forced, flush) = {
             let slot = &mut *lock(&self.keys.slot);
             let stepped = self.index_step(slot, i64::MAX, &mut Scratch::new());
+            if stepped != Ok(false) {
+                // After an error the index is discarded, and derived again at its next use.
+                let _ = self.note_marks(slot);
+            }
             if std::mem::replace(&mut upkeep.generation, slot.generation) != slot.generation {
                 upkeep.merges.clear();
             }
@@ -166,6 +177,7 @@ impl Partition {
         let needed = runs.iter().map(|run| run.file_name()).chain(merged).collect();
         let busy = runs.partition_point(|run| upkeep.merges.iter().any(|it| !it.precedes(run)));
 
+        let visible = self.visible();
         let started = self.in_directory(|disk, dir| {
             if has_new_file {
                 // A merged run must be durable before its inputs are deleted.
@@ -174,7 +186,7 @@ impl Partition {
             let present = remove_runs_except(disk, dir, &needed)?;
             Merge::choose(&runs[busy..], |run| !present.contains(&run.file_name()))
                 .filter(|(_, bytes)| self.directory().has_spare_room(*bytes))
-                .map(|(inputs, _)| Merge::start(disk, dir, inputs, self.visible().compacted_to))
+                .map(|(inputs, _)| Merge::start(disk, dir, inputs, visible))
                 .transpose()
         })?;
         upkeep.merges.extend(started.flatten());
@@ -182,7 +194,7 @@ impl Partition {
     }
 
     /// Runs `work` while the partition's directory keeps its name; `None` if it is closed.
-    fn in_directory<T>(
+    pub(super) fn in_directory<T>(
         &self,
         work: impl FnOnce(&dyn Disk, &str) -> Result<T, LogError>,
     ) -> Result<Option<T>, LogError> {
@@ -199,7 +211,7 @@ impl Partition {
     }
 }
 
-fn failed_in(dir: &str) -> impl FnOnce(std::io::Error) -> LogError {
+pub(super) fn failed_in(dir: &str) -> impl FnOnce(std::io::Error) -> LogError {
     move |source| LogError::Io { path: dir.to_owned(), source }
 }
 
