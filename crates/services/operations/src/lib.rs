@@ -1,10 +1,11 @@
 //! Cluster operations implemented as a client of the Kafka protocol. All of them also work on
-//! Apache Kafka, except writing topic copies that preserve offsets.
+//! Apache Kafka, except writing topic copies that preserve offsets, and erasing a key.
 //!
 //! - [`balance`] plans and carries out moves of replicas and leaders.
 //! - [`placement`] chooses the brokers for new replicas.
 //! - [`stop_check`] tells what the stop of one node would break.
 //! - [`loss`] gives up records that no replica has.
+//! - [`erasure`] erases one key of a topic with key versions.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`delete_protection`] finds the brokers that do not protect a protected topic.
 //! - [`group_batches`] reads many groups with a few requests.
@@ -28,6 +29,7 @@ pub mod balance;
 pub mod broker_lists;
 pub mod delete_protection;
 pub mod doctor;
+pub mod erasure;
 mod error;
 pub mod exact;
 pub mod group_batches;

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
+use headwater_base::key_versions;
 use headwater_client::Uuid;
 use headwater_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType,
@@ -300,6 +301,12 @@ impl Topic {
     pub(crate) fn tombstone_lifetime_ms(&self) -> Option<i64> {
         self.setting("cleanup.policy").filter(|policy| policy.contains("compact"))?;
         self.setting("delete.retention.ms")?.parse().ok()
+    }
+
+    /// Whether compaction or an erasure can remove records from the middle of the topic's logs.
+    pub(crate) fn may_have_gaps(&self) -> bool {
+        self.tombstone_lifetime_ms().is_some()
+            || key_versions::is_enabled(self.setting(key_versions::SETTING))
     }
 
     /// `retention.ms`, if the topic deletes records by their age.

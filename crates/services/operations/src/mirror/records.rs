@@ -185,7 +185,7 @@ impl Mirror<'_> {
             let outcome = mirrored
                 .catch_up(
                     clusters.logs(name, topic),
-                    topic.saved.tombstone_lifetime_ms(),
+                    (topic.saved.tombstone_lifetime_ms(), topic.saved.may_have_gaps()),
                     listed_ms,
                     disk_space,
                 )
@@ -234,7 +234,7 @@ impl Mirrored {
     async fn catch_up(
         &mut self,
         [source, copy]: [PartitionLog<'_>; 2],
-        tombstone_lifetime_ms: Option<i64>,
+        (tombstone_lifetime_ms, may_have_gaps): (Option<i64>, bool),
         listed_ms: i64,
         disk_space: &DiskSpace,
     ) -> Result<()> {
@@ -247,9 +247,9 @@ impl Mirrored {
                 let (mut loaded, stored_at) = Checkpoint::load(copy, self.copy.end).await?;
                 source.check_not_truncated(self.copy.end, loaded.epoch).await?;
                 if !self.has_same_records_from(stored_at, [source, copy]).await? {
-                    // The clusters compact at different times, so only the keys' last records can
-                    // be compared, which the switch-over does.
-                    if tombstone_lifetime_ms.is_none() {
+                    // The clusters compact and erase at different times, so only the switch-over
+                    // can compare them.
+                    if !may_have_gaps {
                         return Err(Error::Refused(format!(
                             "the target has records from offset {stored_at} on that are not the \
                              source's, so another producer has written to it."

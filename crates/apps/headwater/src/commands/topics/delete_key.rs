@@ -137,7 +137,8 @@ fn describe_removal(topic: &str, settings: &TopicSettings) -> String {
     if !settings.has_policy("compact")
         && key_versions::is_enabled(settings.get(key_versions::SETTING))
     {
-        return "The topic is not compacted and has key versions, so those records stay.\n"
+        return "The topic is not compacted, so those records stay. `headwater topics erase-key` \
+                removes them.\n"
             .to_owned();
     }
     if !settings.has_policy("compact") {

@@ -5,6 +5,7 @@ mod copy;
 mod count;
 mod delete_key;
 mod details;
+mod erase_key;
 mod estimates;
 mod purge;
 mod replicate;
@@ -43,7 +44,7 @@ const ESTIMATES_NOTE: &str =
 const MARKERS_NOTE: &str =
     "A SQL query writes no markers after SET 'processing.guarantee' = 'at_least_once'.\n";
 /// The subcommands whose names, without further arguments, also describe a topic of that name.
-pub const VERBS_AS_NAMES: [&str; 4] = ["count", "purge", "delete-key", "copy"];
+pub const VERBS_AS_NAMES: [&str; 5] = ["count", "purge", "delete-key", "erase-key", "copy"];
 
 /// Arguments of `topics`.
 #[derive(Debug, clap::Args)]
@@ -131,6 +132,8 @@ pub enum TopicsCommand {
     Purge(purge::PurgeArguments),
     /// Write a tombstone to every partition that has a key.
     DeleteKey(delete_key::DeleteKeyArguments),
+    /// Remove all records of a key from a topic with key versions, and from its disks.
+    EraseKey(erase_key::EraseKeyArguments),
     /// Delete topics with all their records.
     Delete {
         /// Their names.
@@ -233,6 +236,7 @@ async fn execute(command: &TopicsCommand, context: &Context<'_>) -> Result<ExitC
         TopicsCommand::Replicate(arguments) => arguments.run(context).await,
         TopicsCommand::Purge(arguments) => arguments.run(context).await,
         TopicsCommand::DeleteKey(arguments) => arguments.run(context).await,
+        TopicsCommand::EraseKey(arguments) => arguments.run(context).await,
         TopicsCommand::Delete { names, force } => {
             for name in names {
                 context.require_no_owner(name, force).await?;

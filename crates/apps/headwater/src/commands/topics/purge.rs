@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use headwater_base::AclOperation;
 use headwater_base::config::delete_protection;
-use headwater_base::key_versions;
 use headwater_client::ErrorCode;
 use headwater_client::admin::{AclResourceType, OffsetSpec, TopicDescription};
 use headwater_health::words::things;
@@ -123,9 +122,6 @@ async fn settings_if_only_compacted(
     let settings = TopicSettings::read(&context.admin, name).await?;
     if delete_protection::is_enabled(settings.get(delete_protection::SETTING)) {
         return Err(Failure(delete_protection::refusal(name)));
-    }
-    if key_versions::is_enabled(settings.get(key_versions::SETTING)) {
-        return Err(Failure(key_versions::deletion_refusal(name)));
     }
     if settings.has_policy("delete") || !settings.has_policy("compact") {
         return Ok(None);
