@@ -19,6 +19,8 @@ async function prepare() {
   await api('POST', '/topics', { name: 'flights-dlq' })
   const headers = [{ name: '__connect.errors.topic', value: text('flights') }]
   await api('POST', '/topics/flights-dlq/records', { key: text('k'), value: text('v'), headers })
+  await api('POST', '/topics', { name: 'accounts', partitions: 1, settings: { 'headwater.key.versions': 'true' } })
+  await api('POST', '/topics/accounts/records', { key: text('ann'), value: text('v') })
   await api('PUT', '/saved', { name: 'Late', topic: 'flights', query: 'filter=late' })
   await api('PUT', '/access/quotas', { entity: { user: 'ann' }, values: { producer_byte_rate: 1024 } })
   const config = { 'connector.class': 'FileStreamSink', topics: 'flights-dlq', file: 'copy.txt', 'value.converter': 'StringConverter' }
@@ -75,6 +77,7 @@ const FORMS = [
   ['produce/Produce', '/topics/flights-dlq?produce=new', undefined, fill({ Value: 'v', Key: 'k' }), true],
   ['ImportFile', '/topics/flights-dlq?produce=file', undefined, chooseFile, true],
   ['Selection', '/topics/flights', selectRecords, fill({ 'To topic': 'flights-dlq' }), true],
+  ['EraseKey', '/topics/accounts?record=0:0', () => click('Erase this key…'), typeName('accounts')],
   ['SearchMenu', '/topics/flights', menu('Share or download', 'Save this search'), fill({ Name: 'All' }), true],
   ['SearchMenu', '/topics/flights?filter=late', menu('Share or download', 'Delete this saved search')],
   ['Reassign', '/topics/flights-dlq/partitions?reassign=true'],

@@ -2,7 +2,7 @@
 import { deepStrictEqual, equal, match, ok } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { api, becomes, button, check, choose, click, clipboard, eventually, field, fresh, inspect, link, open, pick, press } from './browser.mjs'
-import { row, see } from './browser.mjs'
+import { onHeadwater, row, see } from './browser.mjs'
 import { dialog, footer, main, MARKUP, page, panel, records } from './browser.mjs'
 
 const grid = page.getByRole('grid')
@@ -234,6 +234,38 @@ check('a compacted topic shows its gaps, its latest values and the history of a 
   await choose('Committed records only', 'Latest value of each key')
   await becomes(shownIds, ['0:52', '0:50'])
 })
+
+if (onHeadwater)
+  check('a key with versions has its history from the index, and is erased only as its preview showed it', async () => {
+    const topic = fresh('accounts')
+    const text = text => ({ type: 'text', text })
+    const write = (key, value, headers) => api('POST', `/topics/${topic}/records`, { key: text(key), value: text(value), headers })
+    await api('POST', '/topics', { name: topic, partitions: 1, settings: { 'headwater.key.versions': 'true' } })
+    for (const [key, value] of [['ann', 'Oslo'], ['bob', 'Rome'], ['ann', 'Bern']]) await write(key, value)
+    equal((await api('GET', `/topics/${topic}/records/0/0/history`)).scanned, null)
+
+    await open(`/topics/${topic}?record=0:0&view=key`)
+    await see(panel, '2 records with this key', /version 2.*Bern.*version 1/)
+    await click('Erase this key…', panel)
+    await see(dialog, 'This erases 2 records, up to version 2', 'Backups', 'Mirrors')
+    await inspect('erase-key')
+
+    await write('ann', 'Riga')
+    await dialog.getByRole('textbox').fill(topic)
+    await click('Erase the key', dialog)
+    await see(dialog, 'The key has changed since the preview', 'This erases 3 records, up to version 3')
+    equal((await api('GET', `/topics/${topic}/records/0/0`)).value.text, 'Oslo')
+
+    await click('Erase the key', dialog)
+    await see(dialog, 'Erased 3 records', /The erasure is (not )?complete/)
+    await click('Close', dialog)
+    await panel.waitFor({ state: 'detached' })
+    await becomes(shownIds, ['0:4', '0:1'])
+
+    await write('ann', 'Lima', [{ name: 'headwater-version', value: text('5') }])
+    await open(`/topics/${topic}?record=0:5&view=key`)
+    await see(panel, '1 record with this key', /version 5.*Lima.*version 4.*earlier records were erased/)
+  })
 
 check('aborted and open transactions are hidden, and labelled on request', async () => {
   await open('/topics/payments')

@@ -930,11 +930,23 @@ export type KeyHistory = {
  */
 versions: Array<KeyVersion>,
 /**
- * Whether the whole partition was read.
+ * Whether the list has all of the key's records.
  */
-complete: boolean, scanned: number, };
+complete: boolean,
+/**
+ * The number of records that were searched; `null` if the broker's index has found the key's.
+ */
+scanned: number | null, };
 
-export type KeyVersion = { offset: Int64, timestamp: number, value: Content, };
+export type KeyVersion = {
+/**
+ * The record's version, in a topic with key versions.
+ */
+version: Int64 | null,
+/**
+ * Whether this is the mark of the key's erasure, which has no value.
+ */
+is_erasure: boolean, offset: Int64, timestamp: number, value: Content, };
 
 export type TimelineQuery = { partitions?: string,
 /**
@@ -1131,6 +1143,10 @@ can_be_emptied: boolean,
  */
 is_protected: boolean | null,
 /**
+ * The topic's `headwater.key.versions`; `null` if its settings cannot be read.
+ */
+has_key_versions: boolean | null,
+/**
  * The groups that have committed offsets for this topic, largest lag first.
  */
 readers: Array<Reader>,
@@ -1198,3 +1214,46 @@ export type TopicGroup = { summary: GroupSummary, partitions: Array<GroupPartiti
 export type Producer = { producer_id: Int64, epoch: number, transactional_id: string | null, last_write: number, partitions: Array<number>, open_transactions: Array<OpenTransaction>, };
 
 export type OpenTransaction = { partition: number, start_offset: Int64, };
+
+export type KeyToErase = {
+/**
+ * The key's bytes in Base64.
+ */
+key: string, };
+
+export type ErasurePreview = { version: Int64,
+/**
+ * What would be erased, such as `3 records`; `null` if the key is erased already.
+ */
+amount: string | null,
+/**
+ * The copies that the erasure does not reach, each as a sentence.
+ */
+unreached: Array<string>, };
+
+export type EraseKey = {
+/**
+ * The key's bytes in Base64.
+ */
+key: string,
+/**
+ * The version in the preview.
+ */
+version: Int64, };
+
+/**
+ * An erasure whose records are hidden. Repeating its request returns its present state.
+ */
+export type Erasure = {
+/**
+ * What this request has erased, such as `3 records`; `null` if the key was erased already.
+ */
+amount: string | null,
+/**
+ * Whether all replicas have removed the bytes.
+ */
+is_complete: boolean,
+/**
+ * Sentences that say so, or name the brokers that have not.
+ */
+progress: string, };

@@ -381,14 +381,19 @@ pub struct Batch {
 pub struct KeyHistory {
     /// The records with this key, newest first. The list is limited to 100 records and about 4 MB.
     pub versions: Vec<KeyVersion>,
-    /// Whether the whole partition was read.
+    /// Whether the list has all of the key's records.
     pub complete: bool,
-    pub scanned: u64,
+    /// The number of records that were searched; `null` if the broker's index has found the key's.
+    pub scanned: Option<u64>,
 }
 
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct KeyVersion {
+    /// The record's version, in a topic with key versions.
+    pub version: Option<Int64>,
+    /// Whether this is the mark of the key's erasure, which has no value.
+    pub is_erasure: bool,
     pub offset: Int64,
     pub timestamp: i64,
     pub value: Content,

@@ -65,6 +65,8 @@ pub struct TopicStats {
     pub can_be_emptied: bool,
     /// The topic's `headwater.delete.protection`; `null` also if the brokers have no such setting.
     pub is_protected: Option<bool>,
+    /// The topic's `headwater.key.versions`; `null` if its settings cannot be read.
+    pub has_key_versions: Option<bool>,
     /// The groups that have committed offsets for this topic, largest lag first.
     pub readers: Vec<Reader>,
     /// False if some groups could not be listed or described, so that `readers` may lack some.

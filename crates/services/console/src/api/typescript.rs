@@ -32,6 +32,7 @@ fn the_typescript_types_are_current() {
         SavedSearch, SavedSearchId, TopicName, TopicStatsRequest, TopicStats, Reader, Topic, TopicTiers,
         PartitionTiers, Partition,
         CreateTopic, AddPartitions, EmptyTopic, TopicGroup, Producer, OpenTransaction,
+        KeyToErase, ErasurePreview, EraseKey, Erasure,
     ];
 
     let header = "// Generated from crates/services/console/src/api, whose headers list the \

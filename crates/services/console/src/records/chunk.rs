@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use headwater_base::{AclOperation, Resource};
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_client::messages::fetch_response::PartitionData;
+use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Admin, Target, Uuid};
 use headwater_records::control::ControlType;
 use headwater_records::{BatchError, BatchHeader, BatchView, RecordsError, Scratch, batches};
@@ -227,7 +228,29 @@ pub(crate) struct Stored<'a> {
     headers: &'a [u8],
 }
 
+/// Appends headers in the encoding of [`Stored`], and returns their size.
+fn push_headers<'a>(
+    bytes: &mut Vec<u8>,
+    headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>,
+) -> u32 {
+    let start = bytes.len();
+    for part in headers.flat_map(|(name, value)| [Some(name), value]) {
+        bytes.extend(part.map_or(-1, |part| part.len() as i32).to_ne_bytes());
+        bytes.extend_from_slice(part.unwrap_or_default());
+    }
+    (bytes.len() - start) as u32
+}
+
 impl<'a> Stored<'a> {
+    /// A record that a client has read. Its headers are put into the empty `space`.
+    pub(crate) fn of(record: &'a ConsumerRecord, space: &'a mut Vec<u8>) -> Self {
+        push_headers(
+            space,
+            record.headers.iter().map(|(name, it)| (name.as_bytes(), it.as_deref())),
+        );
+        Self { key: record.key.as_deref(), value: record.value.as_deref(), headers: space }
+    }
+
     pub(crate) fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> + use<'a> {
         let mut rest = self.headers;
         let mut next = move || {
@@ -381,11 +404,8 @@ impl Chunk {
             };
             let key = record.key.map(&mut push);
             let value = record.value.map(&mut push);
-            let mut header_bytes = 0;
-            for part in record.headers().flat_map(|header| [Some(header.key), header.value]) {
-                header_bytes += push(&part.map_or(-1, |part| part.len() as i32).to_ne_bytes());
-                header_bytes += push(part.unwrap_or_default());
-            }
+            let headers = record.headers().map(|header| (header.key, header.value));
+            let header_bytes = push_headers(&mut self.bytes, headers);
 
             let offset = record.offset.0;
             let timestamp = record.timestamp;

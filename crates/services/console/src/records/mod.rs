@@ -20,7 +20,7 @@ mod scan;
 mod timeline;
 
 pub(crate) use budget::{Budget, Limits};
-pub(crate) use chunk::{Chunk, Source};
+pub(crate) use chunk::{Chunk, Source, Stored};
 pub(crate) use format::{Decoded, Decoder, hex};
 pub(crate) use plan::{Plan, filter_info, format_cursor, parse_filter, select_partitions};
 pub(crate) use scan::{Event, Scan, Selection};

@@ -8,8 +8,10 @@ mod brokers;
 mod clients;
 mod connectors;
 mod dead_letters;
+mod erasure;
 mod findings;
 mod groups;
+mod key_history;
 mod keys;
 mod overview;
 mod produce;
@@ -77,6 +79,7 @@ pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
         ["session" | "topic-stats" | "saved"]
             | ["group", "reset-preview" | "offsets"]
             | ["topics", _, "check" | "dead-letters" | "records" | "reassignment-preview"]
+            | ["topics", _, "erasure-preview"]
             | ["sql", ..]
             | ["registry", "compatibility", ..]
             | ["connect", "connector-plugins", ..]
@@ -126,13 +129,17 @@ fn reads() -> Router<Arc<Console>> {
         .route("/topics/{topic}/schemas", get(schemas::of_topic))
         .route("/topics/{topic}/records", get(records::scan))
         .route("/topics/{topic}/records/{partition}/{offset}", get(records::detail))
-        .route("/topics/{topic}/records/{partition}/{offset}/history", get(records::key_history))
+        .route(
+            "/topics/{topic}/records/{partition}/{offset}/history",
+            get(key_history::key_history),
+        )
         .route("/topics/{topic}/tail", get(tail::tail))
         .route("/topics/{topic}/download", get(records::download))
         .route("/topics/{topic}/download-preview", get(records::download_preview))
         .route("/topics/{topic}/timeline", get(records::timeline))
         .route("/topics/{topic}/check", post(produce::check))
         .route("/topics/{topic}/dead-letters", post(dead_letters::preview))
+        .route("/topics/{topic}/erasure-preview", post(erasure::preview))
         .route("/topics/{topic}/reassignment", get(reassignment::ongoing))
         .route("/topics/{topic}/reassignment-preview", post(reassignment::preview))
         .route("/groups", get(groups::list))
@@ -162,6 +169,7 @@ fn changes() -> Router<Arc<Console>> {
             put(reassignment::start).delete(reassignment::cancel),
         )
         .route("/topics/{topic}/empty", post(topics::empty))
+        .route("/topics/{topic}/erasure", post(erasure::erase))
         .route("/topics/{topic}/settings", patch(settings::change_topic))
         .route("/topics/{topic}/records", post(produce::produce))
         .route("/topics/{topic}/copy", post(produce::copy))

@@ -1,4 +1,4 @@
-//! Reading records: pages, searches, downloads, one record, a key's history and the timeline.
+//! Reading records: pages, searches, downloads, one record and the timeline.
 
 use std::io;
 use std::ops::ControlFlow;
@@ -32,9 +32,6 @@ const MAX_DOWNLOAD_ROWS: usize = 1_000_000;
 const MAX_DOWNLOAD_TIME: Duration = Duration::from_secs(600);
 /// How long a full download searches for a further record that matches its filter.
 const MAX_LOOK_AHEAD: Duration = Duration::from_secs(5);
-const MAX_KEY_VERSIONS: usize = 100;
-const MAX_KEY_HISTORY_BYTES: usize = 4 << 20;
-const MAX_KEY_HISTORY_TIME: Duration = Duration::from_secs(3);
 /// The number of buffered response bytes at which a chunk is sent. The buffer is also sent with
 /// each progress report.
 const PIECE_BYTES: usize = 32 << 10;
@@ -72,7 +69,7 @@ impl Output {
     }
 }
 
-async fn prepare(
+pub(super) async fn prepare(
     call: &Call,
     topic: &str,
     query: &ScanQuery,
@@ -338,7 +335,12 @@ pub(super) async fn sources(
     })
 }
 
-async fn read_one(call: &Call, topic: &str, partition: i32, offset: i64) -> Result<Chunk> {
+pub(super) async fn read_one(
+    call: &Call,
+    topic: &str,
+    partition: i32,
+    offset: i64,
+) -> Result<Chunk> {
     let source = sources(call, topic, Some(partition)).await?(partition)?;
     source.record(offset).await
 }
@@ -383,61 +385,4 @@ pub(super) async fn detail(
     };
 
     Ok(Json(spawn_blocking(describe).await?))
-}
-
-pub(super) async fn key_history(
-    call: Call,
-    Path((topic, partition, offset)): Path<(String, i32, i64)>,
-    Query(FormatQuery { key_format, value_format }): Query<FormatQuery>,
-) -> Result<Json<KeyHistory>> {
-    let permit = call.console.budget.search().await?;
-    let chunk = read_one(&call, &topic, partition, offset).await?;
-    let Some(key) = chunk.stored(&chunk.entries[0]).key.map(<[u8]>::to_vec) else {
-        return Ok(Json(KeyHistory { versions: Vec::new(), complete: true, scanned: 0 }));
-    };
-
-    let query = ScanQuery {
-        partitions: Some(partition.to_string()),
-        key_format,
-        value_format,
-        ..ScanQuery::default()
-    };
-    let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
-    let limits =
-        Limits { rows: MAX_KEY_VERSIONS, time: MAX_KEY_HISTORY_TIME, ..call.console.budget.limits };
-
-    let search = move || {
-        let (_permit, mut versions, mut bytes, mut failure) =
-            (permit, Vec::new(), 0, plan.failures.pop().map(|it| it.1));
-        let mut scan = Scan::new(plan, Selection { key: Some(key), ..selection }, &mut decoder);
-        let reason = scan.run(limits, &mut |event| {
-            match event {
-                Event::Record { entry, stored, decoder, .. } => {
-                    let value = decoder.decode(Part::Value, stored).into_content(stored.value);
-                    bytes += value.text.len() + value.size;
-                    versions.push(KeyVersion {
-                        offset: Int64(entry.offset),
-                        timestamp: entry.timestamp,
-                        value,
-                    });
-                }
-                Event::PartitionError(_, error) => failure = Some(error),
-                Event::Gap { .. } | Event::Progress(_) => {}
-            }
-            if bytes < MAX_KEY_HISTORY_BYTES {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
-        })?;
-
-        let history = KeyHistory {
-            versions,
-            complete: reason == EndReason::Exhausted,
-            scanned: scan.progress().scanned,
-        };
-        failure.map_or(Ok(Json(history)), Err)
-    };
-
-    spawn_blocking(search).await?
 }

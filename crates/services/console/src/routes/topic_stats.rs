@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use axum::Json;
 use axum::extract::Path;
 use headwater_base::config::delete_protection;
-use headwater_base::{AclOperation, Resource};
+use headwater_base::{AclOperation, Resource, key_versions};
 use headwater_client::admin::{ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
 use headwater_client::{Admin, TopicPartition};
 use headwater_health::TierReport;
@@ -97,6 +97,9 @@ impl BrokerTopicStats {
             compacted: is_compacted,
             can_be_emptied: !is_compacted
                 || setting("cleanup.policy").is_some_and(|policy| policy.contains("delete")),
+            has_key_versions: setting("cleanup.policy").map(|_| {
+                key_versions::is_enabled(setting(key_versions::SETTING).map(String::as_str))
+            }),
             is_protected: setting(HEADWATER_ONLY).map(|_| {
                 delete_protection::is_enabled(
                     setting(delete_protection::SETTING).map(String::as_str),
@@ -148,7 +151,13 @@ async fn settings(
     call: &Call,
     topics: &[TopicMetadata],
 ) -> Result<HashMap<String, HashMap<String, String>>> {
-    let names = ["retention.ms", "cleanup.policy", delete_protection::SETTING, HEADWATER_ONLY];
+    let names = [
+        "retention.ms",
+        "cleanup.policy",
+        delete_protection::SETTING,
+        key_versions::SETTING,
+        HEADWATER_ONLY,
+    ];
     let keys = || Some(names.map(str::to_owned).to_vec());
     let asked = topics
         .iter()

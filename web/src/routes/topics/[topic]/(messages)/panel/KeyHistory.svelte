@@ -26,13 +26,19 @@
     {#snippet children({ versions, complete, scanned })}
       <section class="stack">
         <p>
-          <b>{plural(versions.length, 'record')} with this key</b>
-          <span class="muted">in {complete ? '' : `${plural(scanned, 'record')} of`} partition {record.partition}</span>
+          <b>
+            {complete || scanned !== null ? '' : 'The last'}
+            {plural(versions.filter(({ is_erasure }) => !is_erasure).length, 'record')} with this key
+          </b>
+          <span class="muted">
+            in {complete || scanned === null ? '' : `${plural(scanned, 'record')} of`} partition {record.partition}
+          </span>
         </p>
         {#each versions.slice(0, limit) as version, index (version.offset)}
           <div>
             <p class="inline">
               <span class="grow">
+                {#if version.version}<b>version {version.version}</b>{/if}
                 {moment(version.timestamp)}
                 {#if version.offset === record.offset}<span class="tag">this record</span>{/if}
               </span>
@@ -40,7 +46,8 @@
                 offset {version.offset}
               </a>
             </p>
-            {#if versions[index + 1]}<Diff
+            {#if version.is_erasure}<p class="muted">The key's earlier records were erased.</p>
+            {:else if versions[index + 1] && !versions[index + 1].is_erasure}<Diff
                 before={linesOf(versions[index + 1].value)}
                 after={linesOf(version.value)}
                 context={0}

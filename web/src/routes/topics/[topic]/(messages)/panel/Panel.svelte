@@ -19,6 +19,7 @@
   import { describeSchema, DELETE_PREFIX, FORMAT_NAMES, parseRecordKey, recordAsJson, recordKey } from '../records'
   import Comparison from './Comparison.svelte'
   import Contents from './Contents.svelte'
+  import EraseKey from './EraseKey.svelte'
   import Facts from './Facts.svelte'
   import KeyHistory from './KeyHistory.svelte'
   import Splitter from './Splitter.svelte'
@@ -57,6 +58,18 @@
   const compare = $derived(parameter('compare'))
   const compared = $derived(parseRecordKey(compare))
   const link = $derived(location.origin + recordAddress(topic.name, id.partition, id.offset))
+
+  // It keeps its key, because the record is gone after the erasure.
+  let erasing = $state<{ key: string; label: string }>()
+  const mayNotErase = $derived(
+    topic.forbidden('DELETE') ??
+      (topic.details.data?.stats.is_protected ? 'The topic is protected against deletion.' : undefined),
+  )
+
+  function endErasure(isErased: boolean) {
+    erasing = undefined
+    if (isErased) setParameters({ record: null, compare: null })
+  }
 
   const formatItems = $derived(
     (['value_format', 'key_format'] as const).flatMap(part =>
@@ -151,6 +164,13 @@
               forbidden={topic.forbidden('WRITE')}
               onclick={() => setParameters({ produce: DELETE_PREFIX + recordKey(id) }, true)}
             />
+            {#if topic.details.data && topic.details.data.stats.has_key_versions !== false}
+              <ActionButton
+                label="Erase this key…"
+                forbidden={mayNotErase}
+                onclick={() => (erasing = { key: record.key.base64!, label: record.key.text.slice(0, 80) })}
+              />
+            {/if}
           {/if}
           <button
             type="button"
@@ -178,6 +198,7 @@
     {/if}
   </div>
 </aside>
+{#if erasing}<EraseKey {...erasing} onclose={endErasure} />{/if}
 
 <style>
   aside {
