@@ -1,6 +1,10 @@
 //! Cluster simulations with the writers of an [event store](crate::event_store). Their parameters
 //! are generated separately, so that they do not change the seeds of the other simulations.
 
+use std::collections::BTreeSet;
+
+use headwater_log::disk::{Disk as _, read_whole};
+use headwater_log::journal;
 use headwater_runtime::Random;
 
 use super::clients::Clients;
@@ -78,5 +82,28 @@ async fn play(world: &mut World, writers: &Writers) -> Result<(), Abort> {
     clients.finish();
     world.wait_until_healthy().await?;
     writers.finish();
-    world.until(|_| (!task.is_finished()).then(|| "the writers do not finish".to_owned())).await
+    world.until(|_| (!task.is_finished()).then(|| "the writers do not finish".to_owned())).await?;
+
+    let erased = writers.erased_values();
+    world.count(|counts| counts.erased = erased.len() as u64);
+    world.until_or("key_erasure_removes", |world| find_erased(world, &erased)).await
+}
+
+/// Names a journal, or a file of one of the topic's replicas, that has an erased event.
+fn find_erased(world: &World, erased: &BTreeSet<u64>) -> Option<String> {
+    let folders = [0, 1].map(|index| format!("{}-{index}", event_store::TOPIC));
+    let mut disks =
+        world.servers.iter().flat_map(|it| it.disks().into_iter().map(move |disk| (it.id(), disk)));
+    disks.find_map(|(node, disk)| {
+        let files = folders.iter().flat_map(|folder| {
+            let files = disk.list(folder).unwrap_or_default();
+            files.into_iter().map(move |file| format!("{folder}/{}", file.name))
+        });
+        files.chain([journal::FILE.to_owned()]).find_map(|path| {
+            let bytes = read_whole(&disk, &path, u64::MAX).ok()??;
+            let value =
+                event_store::values_in(&bytes).into_iter().find(|it| erased.contains(it))?;
+            Some(format!("{path} on node {node} has the erased event {value}"))
+        })
+    })
 }

@@ -24,7 +24,7 @@ use std::sync::{Arc, Weak};
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition};
 use headwater_log::disk::{Disk, MemDisk};
 use headwater_metadata::Image;
-use headwater_records::batches;
+use headwater_records::{BatchView, batches};
 use headwater_runtime::Random;
 use headwater_storage::partition::{FetchBound, Partition, PartitionRead, ReadRequest, Role};
 
@@ -261,11 +261,18 @@ impl ObservedPartition {
     ) -> Result<Offset, Violation> {
         let differs = |what| Violation { invariant: "committed_stays", what };
         while from < end {
-            let compacted = replica.settings().topic.cleanup_compact;
-            let Some(bytes) = read(replica, from) else { return Ok(from) };
+            // An erasure leaves gaps as compaction does, and changes what consumers get before that.
+            let has_versions = replica.has_key_versions();
+            let compacted = replica.settings().topic.cleanup_compact || has_versions;
+            let bytes = match has_versions {
+                true => fetch(replica, from, FetchBound::LogEnd).map(|(_, bytes)| bytes),
+                false => read(replica, from),
+            };
+            let Some(bytes) = bytes else { return Ok(from) };
 
             let before = from;
-            for batch in batches(&bytes).map_while(Result::ok) {
+            let is_committed = |batch: &BatchView<'_>| !has_versions || batch.next_offset() <= end;
+            for batch in batches(&bytes).map_while(Result::ok).take_while(is_committed) {
                 if batch.base_offset > from && !compacted {
                     return Err(differs(format!(
                         "there is no batch between {from} and {}",

@@ -2,12 +2,14 @@
 //! faults. [`cluster::run_key_versions`](crate::cluster::run_key_versions) runs them.
 //!
 //! They use the native client. Some read a key and append to it conditionally. One writes commands
-//! for two keys in transactions, with one batch for each event. One names no versions.
+//! for two keys in transactions, with one batch for each event. One names no versions. In some
+//! seeds an operator erases keys, or deletes old records (`operator.rs`).
 
 mod invariants;
+mod operator;
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -17,25 +19,30 @@ use headwater_client::config::{Properties, properties};
 use headwater_client::producer::TransactionalProducer;
 use headwater_client::shared::{BaseConfig, ClientThread, EventStore};
 use headwater_client::{Consumer, Producer, Record, Result};
+use headwater_key_marks::{ERASED_HEADER, KeyHash};
 use headwater_runtime::{Random, TaskHandle};
 
 use crate::client::Client;
 use crate::invariants::Violation;
 use crate::workload::topics::{NewTopic, create};
 use crate::workload::{Stage, Switch};
-use invariants::{Event, KeyHistories, Outcome, Read};
+pub(crate) use invariants::values_in;
+use invariants::{Event, KeyHistories, Outcome, Read, Removals};
 
-const TOPIC: &str = "accounts";
+pub(crate) const TOPIC: &str = "accounts";
 const KEYS: [&str; 4] = ["ada", "bob", "eve", "kim"];
 const CONDITIONAL_WRITERS: usize = 3;
 const THINK: Duration = Duration::from_millis(80);
 
 /// The topic of the workload. Its segments roll and its index is flushed within a seed.
 pub(crate) fn topic(random: &mut Random) -> NewTopic {
-    let policy = random.pick(&["delete", "delete", "compact"]);
+    let policy = random.pick(&["delete", "delete", "delete", "compact", "compact,delete"]);
+    let retention_bytes =
+        if policy == "compact" { "-1" } else { random.pick(&["-1", "-1", "4000"]) };
     let configs = [
         (SETTING, "true"),
         ("cleanup.policy", policy),
+        ("retention.bytes", retention_bytes),
         ("min.cleanable.dirty.ratio", "0.01"),
         ("segment.ms", "500"),
         ("min.insync.replicas", "2"),
@@ -82,6 +89,12 @@ impl Writers {
                 runtime.spawn_local("transactional writer", all.clone().write_in_transactions()),
                 runtime.spawn_local("unconditional writer", all.clone().write_unconditionally()),
             ];
+            if !all.random().chance(4) {
+                tasks.push(runtime.spawn_local("eraser", all.clone().erase_keys()));
+            }
+            if all.removals().is_deleted_from {
+                tasks.push(runtime.spawn_local("purger", all.clone().delete_records()));
+            }
             for _ in 0..CONDITIONAL_WRITERS {
                 tasks.push(
                     runtime.spawn_local("conditional writer", all.clone().write_conditionally()),
@@ -109,8 +122,19 @@ impl Writers {
 
     /// Checks the histories. A read may be stale only if a deposed leader can still answer it.
     pub(crate) fn violations(&self, has_deposed_leaders: bool) -> Vec<Violation> {
-        let is_compacted = self.topic.configs["cleanup.policy"] == "compact";
-        self.histories.borrow().check(is_compacted, has_deposed_leaders)
+        self.histories.borrow().check(self.removals(), has_deposed_leaders)
+    }
+
+    /// The values of the events that no file may have in the end.
+    pub(crate) fn erased_values(&self) -> BTreeSet<u64> {
+        self.histories.borrow().erased_values()
+    }
+
+    fn removals(&self) -> Removals {
+        Removals {
+            is_compacted: self.topic.configs["cleanup.policy"].contains("compact"),
+            is_deleted_from: self.topic.configs["retention.bytes"] != "-1",
+        }
     }
 
     fn with(&self, more: &[(&str, &str)]) -> Properties {
@@ -138,18 +162,23 @@ impl Writers {
     /// An event with a unique value. Its version is 0 if it names none.
     fn event(&self, key: &str, version: u64) -> Event {
         let value = self.next_value.replace(self.next_value.get() + 1);
-        Event { key: key.to_owned(), version, value }
+        Event { key: key.to_owned(), version, value: Some(value) }
     }
 
     /// Reads a key's last events, and returns its version.
     async fn read(&self, store: &EventStore, key: &str, from_version: u64) -> Result<u64> {
         let acknowledged = self.histories.borrow().acknowledged_version(key);
+        let erased = self.histories.borrow().erased.get(key).copied().unwrap_or(0);
         let history = store.read(TOPIC, key, from_version).await?;
         let events = history.records.iter().map(|record| {
-            Event::parse(record.key.as_deref(), record.header(HEADER), record.value.as_deref())
+            Event::parse(
+                record.key.as_deref().unwrap_or_default(),
+                record.header(HEADER),
+                record.value.as_deref(),
+            )
         });
         let (key, version, events) = (key.to_owned(), history.version, events.collect());
-        let read = Read { key, from_version, acknowledged, version, events };
+        let read = Read { key, from_version, acknowledged, erased, version, events };
         self.histories.borrow_mut().reads.push(read);
         Ok(version)
     }
@@ -259,9 +288,15 @@ impl Writers {
         let producer = Producer::from_properties(&self.client.runtime, &settings)?;
         let mut last = Vec::new();
         for key in KEYS {
-            let event = self.event(key, 0);
+            let mut event = self.event(key, 0);
             self.histories.borrow_mut().commands.push((vec![event.clone()], Outcome::Unknown));
-            producer.send(record(&event)).await?;
+            if producer.send(record(&event)).await.is_err() {
+                // An erased key begins again only with its next version.
+                let version = self.read(&store, key, u64::MAX).await?;
+                event = self.event(key, version + 1);
+                self.histories.borrow_mut().commands.push((vec![event.clone()], Outcome::Unknown));
+                store.append(version, vec![record(&event)]).await?;
+            }
             last.push(event.value);
         }
         producer.close().await;
@@ -275,8 +310,19 @@ impl Writers {
         let mut stored = Vec::new();
         while !last.is_empty() {
             for record in consumer.poll(THINK).await?.records() {
-                let version = record.headers().find(|(name, _)| *name == HEADER.as_bytes());
-                let event = Event::parse(record.key(), version.and_then(|it| it.1), record.value());
+                let header =
+                    |wanted: &str| record.headers().find(|it| it.0 == wanted.as_bytes())?.1;
+                let is_named = |key: &&str| {
+                    header(ERASED_HEADER)
+                        == Some(KeyHash::of(key.as_bytes()).to_string().as_bytes())
+                };
+                let key = match record.value() {
+                    Some(_) => record.key(),
+                    None => KEYS.into_iter().find(is_named).map(str::as_bytes),
+                };
+                // Any other record is a mark with the versions of keys.
+                let Some(key) = key else { continue };
+                let event = Event::parse(key, header(HEADER), record.value());
                 last.retain(|value| *value != event.value);
                 stored.push(event);
             }
@@ -292,7 +338,7 @@ impl Writers {
 }
 
 fn record(event: &Event) -> Record {
-    let mut record = Record::new(TOPIC, event.value.to_string()).with_key(event.key.as_str());
+    let mut record = Record::new(TOPIC, event.text()).with_key(event.key.as_str());
     if event.version > 0 {
         record.headers.push((HEADER.to_owned(), Some(event.version.to_string().into_bytes())));
     }

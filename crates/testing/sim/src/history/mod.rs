@@ -274,6 +274,8 @@ pub struct Counts {
     /// Seeds that ended early, because the faults together exceeded what replication protects
     /// against.
     pub unprotected: u64,
+    /// Events of erased keys, for which the files were searched.
+    pub erased: u64,
     /// The number of object store requests into which a fault was injected.
     pub store_faults: u64,
     /// The size of the records that brokers downloaded for clients.
@@ -318,6 +320,7 @@ impl Counts {
         self.rebuilds += other.rebuilds;
         self.unclean_elections += other.unclean_elections;
         self.unprotected += other.unprotected;
+        self.erased += other.erased;
         self.store_faults += other.store_faults;
         self.remote_read_bytes += other.remote_read_bytes;
         self.remote_restarts += other.remote_restarts;

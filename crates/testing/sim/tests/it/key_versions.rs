@@ -23,7 +23,7 @@ fn each_keys_history_is_linearizable() {
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
     let counts = sums.counts;
     assert!(counts.acknowledged > 20 * count && counts.seen > count, "{counts:?}");
-    assert!(counts.failovers > count, "{counts:?}");
+    assert!(counts.failovers > count && counts.erased > count, "{counts:?}");
 }
 
 /// Searches for a seed that violates an invariant of the keys with the bug, and none without it.
