@@ -4,6 +4,7 @@ import sys
 from contextlib import suppress
 
 import elections
+import erasure
 import expiry
 import versions
 from harness.cluster import Cluster
@@ -15,7 +16,7 @@ def main(work: str, part: str, producers: str = "48") -> int:
     checks = Checks()
     cluster = Cluster(work, "static", voters=3 if part == "versions" else 1)
     parts = {"elections": lambda: elections.run(checks, cluster, int(producers)), "expiry": lambda: expiry.run(checks, cluster),
-             "versions": lambda: versions.run(checks, cluster)}
+             "versions": lambda: versions.run(checks, cluster), "erasure": lambda: erasure.run(checks, cluster)}
 
     try:
         with suppress(Failed):

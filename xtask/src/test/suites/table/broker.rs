@@ -66,6 +66,12 @@ pub(super) const ROWS: &[Suite] = &[
         ..BROKER
     },
     Suite {
+        name: "erasure",
+        subjects: &["crates/core/key-marks", "crates/core/log", "crates/shell/storage"],
+        run: "conformance/scenarios/sequences/run erasure",
+        ..BROKER
+    },
+    Suite {
         name: "native",
         after: WITH_TESTS,
         run: "conformance/run headwater native transactions",
