@@ -94,12 +94,15 @@ pub(super) async fn run_compaction(
         let log = Arc::clone(partition);
         let on_disk = Arc::clone(directory);
         let moving = storage.moves.of(partition).is_some();
+        let is_erasure = erasure.is_some();
         let (came_back, step) = directory
             .background
             .run(move || {
+                // An erasure must not wait for more free space than its whole log takes.
+                let size = is_erasure.then(|| log.size_bytes().ok()).flatten();
                 let step = if moving || !is_in_directory(&log, &on_disk) {
                     Err(LogError::Replaced(log.name.to_string()))
-                } else if on_disk.take_spare_room(piece) {
+                } else if on_disk.take_spare_room(piece.min(size.unwrap_or(piece))) {
                     log.compact(&mut under.compaction, &terms, piece, &mut under.old)
                 } else {
                     Err(no_room(&log))
