@@ -86,8 +86,7 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
         }
     }
     partitions.retain(|partition| {
-        let aside = state.in_progress.contains(&partition.id)
-            || state.uncleanable.contains_key(&partition.id);
+        let aside = state.is_at(partition.id) || state.uncleanable.contains_key(&partition.id);
         // Skip logs that are being moved: a copy made during compaction could get an old value but
         // not its tombstone.
         !aside && storage.moves.of(partition).is_none()

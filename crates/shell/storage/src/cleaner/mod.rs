@@ -55,10 +55,18 @@ pub struct CleanerGauges {
 struct State {
     gauges: CleanerGauges,
     in_progress: BTreeSet<TopicIdPartition>,
+    /// Partitions that pause after a compaction without progress. An erasure may run on them.
+    backing_off: BTreeSet<TopicIdPartition>,
     /// The uncleanable partitions, with the path of their log directory.
     uncleanable: BTreeMap<TopicIdPartition, String>,
     /// Partitions that the log cleaner skips until their damaged segments are repaired.
     awaiting_repair: BTreeSet<TopicIdPartition>,
+}
+
+impl State {
+    fn is_at(&self, partition: TopicIdPartition) -> bool {
+        self.in_progress.contains(&partition) || self.backing_off.contains(&partition)
+    }
 }
 
 /// The state and the I/O throttle that the log cleaner's compactions share.
@@ -84,7 +92,7 @@ impl Cleaner {
     /// Whether a partition is being compacted, or is losing erased records.
     #[must_use]
     pub fn is_at(&self, partition: TopicIdPartition) -> bool {
-        self.state().in_progress.contains(&partition)
+        self.state().is_at(partition)
     }
 
     /// The uncleanable partitions, with the path of their log directory.
@@ -112,7 +120,10 @@ pub(crate) async fn run(storage: Arc<Storage>) {
 
     loop {
         let config = storage.config().cleaner();
-        let busy = storage.cleaner.state().in_progress.len();
+        let busy = {
+            let state = storage.cleaner.state();
+            state.in_progress.len() + state.backing_off.len()
+        };
         let chosen = if busy < config.threads { choose::next(&storage).await } else { None };
         let backoff = runtime.sleep(Duration::from_millis(config.backoff_ms.max(1)));
 
@@ -127,15 +138,19 @@ pub(crate) async fn run(storage: Arc<Storage>) {
                 runtime.spawn_detached("compact a log", async move {
                     let again = work::compact(&storage, chosen, hash_key).await;
                     if !again {
+                        storage.cleaner.state().backing_off.insert(id);
+                    }
+                    storage.cleaner.state().in_progress.remove(&id);
+
+                    if !again {
                         // Back off after a compaction that failed or made no progress, because an
                         // immediate retry would end the same way.
                         storage
                             .runtime
                             .sleep(Duration::from_millis(config.backoff_ms.max(1)))
                             .await;
+                        storage.cleaner.state().backing_off.remove(&id);
                     }
-
-                    storage.cleaner.state().in_progress.remove(&id);
                     storage.cleaner.ended.notify_one();
                 });
             }
