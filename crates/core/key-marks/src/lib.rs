@@ -166,7 +166,7 @@ mod tests {
     /// Logs store the hash.
     #[test]
     fn the_hash_of_a_key_does_not_change() {
-        assert_eq!(KeyHash::of(b"ada").to_string(), "HASHOFADA");
+        assert_eq!(KeyHash::of(b"ada").to_string(), "8839251e19f21bbf80715c9aa867f310");
     }
 
     #[test]
