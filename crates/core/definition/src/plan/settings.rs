@@ -73,7 +73,8 @@ impl Comparison<'_> {
             let versions = self.present.get(key_versions::SETTING).and_then(Option::as_deref);
             let is_implied = key_versions::is_enabled(versions)
                 && (name == key_versions::SETTING
-                    || key_versions::RETENTION_SETTINGS.contains(&name.as_str()));
+                    || (key_versions::RETENTION_SETTINGS.contains(&name.as_str())
+                        && value.as_deref() == Some("-1")));
             if self.declared.contains_key(name) || is_set_by_tools(name) || protects || is_implied {
                 continue;
             }
