@@ -50,7 +50,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/core/audit",
-        ours: &["base", "protocol"],
+        ours: &["base", "protocol", "key-marks"],
         others: &["serde", "serde_json"],
     },
     // Regular expressions map certificate names to users.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use headwater_base::acl::{AclOperation, AclPermissionType, AclResourceType, PatternType};
 use headwater_base::config;
 use headwater_base::extensions::accepted_loss_end;
+use headwater_key_marks::requests::ERASE_OFFSET;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
 use headwater_protocol::messages::alter_client_quotas_request::AlterClientQuotasRequest;
@@ -223,6 +224,7 @@ impl Audited for DeleteRecordsRequest {
             .map(|(topic, it)| {
                 let detail = match accepted_loss_end(it.offset) {
                     Some(end) => format!("the damaged range before offset {end}"),
+                    None if it.offset == ERASE_OFFSET => "the records of one key".to_owned(),
                     None => format!("before offset {}", it.offset),
                 };
                 change(partition(&topic.name, it.partition_index), detail)
