@@ -7,6 +7,9 @@ use crate::error::{BadRecord, Error, Result};
 use crate::format::FormatError;
 use crate::record::{AnyRecord, Header, Headers, Origin};
 
+/// The headers of the marks that `core/key-marks` defines. This crate depends on no other of ours.
+const MARK_HEADERS: [&str; 2] = ["headwater-erased", "headwater-versions"];
+
 /// A consumed record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InputRecord<'a> {
@@ -20,6 +23,23 @@ pub struct InputRecord<'a> {
     pub value: Option<&'a [u8]>,
     /// The record's headers.
     pub headers: Vec<Header>,
+}
+
+impl InputRecord<'_> {
+    /// Whether this is a mark that the leader of a topic with key versions has written. It is no
+    /// data, and its key is not in the topic's format.
+    #[inline]
+    pub fn is_mark(&self) -> bool {
+        self.value.is_none() && names_mark(self.key, &self.headers)
+    }
+}
+
+/// A read by key returns an erasure with the key itself, and that is a tombstone.
+fn names_mark(key: Option<&[u8]>, headers: &[Header]) -> bool {
+    headers.iter().any(|(name, _)| {
+        MARK_HEADERS.contains(&name.as_str())
+            && key.is_none_or(|key| key.starts_with(name.as_bytes()))
+    })
 }
 
 struct Queued {
@@ -124,7 +144,7 @@ impl Queue {
     }
 
     /// Deserializes the first queued record into `head`. Returns false if the timestamp extractor
-    /// rejects it.
+    /// rejects it. A mark is skipped.
     fn advance(&mut self, source: &Source, topic: &str, partition: i32) -> Result<bool> {
         let queued = self.records.front().expect("a queued record");
         let mut read = self.read;
@@ -138,7 +158,12 @@ impl Queue {
         let origin = Origin { topic: Some(source.topic), partition, offset: queued.offset };
         let mut record = AnyRecord::new(None, None, queued.timestamp, origin);
         record.headers = queued.headers.clone();
-        let result = match source.decode(topic, key, value, self.time, &mut record) {
+        let decoded = match value {
+            None if names_mark(key, queued.headers.as_slice()) => Ok(None),
+            _ => source.decode(topic, key, value, self.time, &mut record).map(Some),
+        };
+        let result = match decoded {
+            Ok(None) => Ok(true),
             Err(FormatError::Unavailable(reason)) => return Err(Error::Unavailable(reason)),
             Err(FormatError::Invalid(reason)) => Err(Error::BadRecord(Box::new(BadRecord {
                 topic: topic.to_owned(),
@@ -150,7 +175,7 @@ impl Queue {
                 headers: queued.headers.as_slice().to_vec(),
                 reason,
             }))),
-            Ok(carried) => {
+            Ok(Some(carried)) => {
                 let partition_time = if source.is_followed { -1 } else { self.time };
                 let provenance = carried.unwrap_or_else(|| Provenance {
                     time: partition_time.max(record.timestamp),

@@ -59,6 +59,27 @@ fn one_key_of_a_topic_with_key_versions_is_read_without_the_others() {
 }
 
 #[test]
+fn the_marks_of_erased_keys_are_no_rows_and_stop_no_query() {
+    let it = Fixture::start(&[("t", 1)]);
+    let row = |id: i32| Record::new("t", format!(r#"{{"v":{id}}}"#)).with_key(id.to_be_bytes());
+    let hash = "8839251e19f21bbf80715c9aa867f310";
+    let mark =
+        || Record { value: None, ..Record::new("t", "") }.with_header("headwater-erased", hash);
+    it.produce([row(1), mark(), mark().with_key(format!("headwater-erased:{hash}")), row(2)]);
+
+    it.run(
+        "CREATE TABLE t (id INT PRIMARY KEY, v INT) WITH (kafka_topic='t', value_format='JSON'); \
+         CREATE STREAM s (id INT KEY, v INT) WITH (kafka_topic='t', value_format='JSON'); \
+         CREATE TABLE copied AS SELECT * FROM t; \
+         CREATE MATERIALIZED VIEW total AS SELECT SUM(v) AS v FROM t;",
+    );
+    for relation in ["t", "s", "copied"] {
+        it.await_rows(&format!("SELECT v FROM {relation} ORDER BY v;"), "[1] [2]");
+    }
+    it.await_rows("SELECT v FROM total;", "[3]");
+}
+
+#[test]
 fn a_row_has_no_values_of_earlier_records() {
     let it = Fixture::skipping(&[("s", 1)]);
     // Test records, in order: accepted, filtered out, without a timestamp, invalid after its first

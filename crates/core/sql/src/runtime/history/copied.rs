@@ -116,6 +116,10 @@ impl RowKeys {
     }
 
     fn usable_key(&self, record: &InputRecord<'_>) -> Result<Option<Row>, FormatError> {
+        if record.is_mark() {
+            return Ok(None);
+        }
+
         let (key, _) = self.decoder.key(record)?;
         if let Some(migrations) = &self.migrations {
             let mut value = record.value.map(|_| Row::new());
@@ -161,7 +165,7 @@ impl RowKeys {
         record: &InputRecord<'_>,
         row: &mut Row,
     ) -> Result<bool, FormatError> {
-        let key = match self.is_stream {
+        let key = match self.is_stream && !record.is_mark() {
             true => Some(self.decoder.key(record)?),
             false => self.usable_key(record)?.map(|key| (key, None)),
         };

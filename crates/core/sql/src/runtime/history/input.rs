@@ -340,7 +340,9 @@ impl InputDecoder {
 
     #[inline(always)]
     fn add(&self, partition: i32, record: &InputRecord<'_>, decoded: &mut DecodedBuilder) {
-        if let Err(error) = self.try_add(partition, record, decoded) {
+        if !record.is_mark()
+            && let Err(error) = self.try_add(partition, record, decoded)
+        {
             decoded.row.clear();
             decoded.push_event(self.refusal(partition, record, error));
         }
