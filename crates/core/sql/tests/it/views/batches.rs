@@ -188,3 +188,12 @@ fn rows_that_a_join_or_a_function_multiplies_are_returned_in_parts() {
     let lengths = of_numbers(&world, long, 20, 100_000).unwrap();
     assert!(lengths.into_iter().step_by(2).eq((1_000_000..).step_by(2).take(20)));
 }
+
+#[test]
+fn the_results_of_a_window_count_against_the_memory() {
+    let world = streams();
+    let query = "SELECT length(string_agg(repeat('x', 100), '') OVER ()) FROM s";
+    assert_eq!(of_numbers(&world, query, 200, 64 << 20), Ok(vec![20_000; 200]));
+    let error = of_numbers(&world, query, 200, 1 << 20).unwrap_err();
+    assert!(error.message.contains("memory"), "{error:?}");
+}

@@ -37,9 +37,20 @@ fn first_rows(plan: &Top, batch: Batch, numbers: Vec<i64>) -> Batch {
     rows.take(&kept)
 }
 
-fn compute(plan: &Window, partition: Vec<Row>, results: &mut BatchBuilder) -> Result<()> {
+/// Each result can be as large as its whole partition, so they count against the memory.
+fn compute(
+    plan: &Window,
+    partition: Vec<Row>,
+    results: &mut BatchBuilder,
+    memory: &Memory,
+) -> Result<()> {
+    let mut reservation = memory.reservation();
+    let earlier_bytes = results.byte_size();
     for row in window::Results::new(plan, partition) {
         datums::push_row(results, row?.iter());
+        reservation
+            .resize(results.byte_size().saturating_sub(earlier_bytes + memory.batch_bytes()));
+        reservation.require_room()?;
     }
     Ok(())
 }
@@ -92,7 +103,7 @@ impl Partitions {
         let (mut results, (_, rows)) = (BatchBuilder::default(), batch.split(plan.key_count));
         for (index, number) in numbers.into_iter().enumerate() {
             if number == 1 {
-                compute(plan, std::mem::take(partition), &mut results)?;
+                compute(plan, std::mem::take(partition), &mut results, &space.memory)?;
                 *bytes = 0;
             }
             let row = datums::row(&rows, index);
@@ -103,7 +114,7 @@ impl Partitions {
         self.reservation.resize(*bytes);
         self.reservation.require_room()?;
         if sorted.has_ended() {
-            compute(plan, std::mem::take(partition), &mut results)?;
+            compute(plan, std::mem::take(partition), &mut results, &space.memory)?;
         }
         Ok(Some(results.finish()))
     }

@@ -236,7 +236,8 @@ impl Work {
     fn unnest(&mut self, stage: usize, rows: &Rows) -> Rows {
         let (arrays, others) = rows.batch.clone().split(1);
         let (mut elements, mut sources, mut end) = (Builder::default(), Vec::new(), 0);
-        while end < arrays.len && sources.len() < BATCH_ROWS {
+        let max_bytes = self.pipeline.batch_bytes;
+        while end < arrays.len && sources.len() < BATCH_ROWS && elements.byte_size() <= max_bytes {
             let array = datums::value(arrays.columns[0].get(end));
             for element in array.as_slice().unwrap_or_default() {
                 datums::push(&mut elements, element);
