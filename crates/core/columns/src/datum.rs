@@ -164,6 +164,7 @@ impl<'a> Datum<'a> {
             Datum::Null => {}
             Datum::Number(Kind::Double, bits) => write_whole(ordered_double(bits), out),
             Datum::Number(Kind::Decimal { places, .. }, slot) => write_small(slot, places, out),
+            Datum::Number(Kind::Time | Kind::Timestamp, slot) => write_time_key(slot, 0, out),
             Datum::Number(_, slot) => write_whole(slot, out),
             Datum::Bytes(Kind::Other, bytes) => {
                 out.extend_from_slice(Datum::parts_of_other(bytes).0);
@@ -196,6 +197,13 @@ fn invert(bytes: &mut [u8]) {
 #[inline]
 fn write_whole(number: i64, out: &mut Vec<u8>) {
     out.extend_from_slice(&(number ^ i64::MIN).to_be_bytes());
+}
+
+/// Appends the sort key of a time that is `fraction` thousandths after the one in a slot.
+#[inline]
+pub fn write_time_key(slot: i64, fraction: u16, out: &mut Vec<u8>) {
+    write_whole(slot, out);
+    out.extend_from_slice(&fraction.to_be_bytes());
 }
 
 /// Two zeros end the bytes, and a zero among them is followed by 1.

@@ -35,7 +35,7 @@ pub use aggregates::{Counts, DoubleSums, Extremes, Sums};
 pub use batch::{Batch, BatchBuilder};
 pub use builder::Builder;
 pub use column::Column;
-pub use datum::{Datum, Kind, write_decimal_key};
+pub use datum::{Datum, Kind, write_decimal_key, write_time_key};
 pub use join::{JoinBuilder, JoinTable, KeptRows, Pairs, Probe};
 pub use keys::{KeyFilter, KeyTable};
 pub use sort::{Numbering, SortKey, Sorted, Sorter, sorted_rows};

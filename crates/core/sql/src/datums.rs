@@ -1,10 +1,12 @@
 //! Converts between values and the columns of a batch. No conversion loses anything.
 //!
-//! An array, a map, a struct or a large decimal is in a column as its sort key and its internal
-//! format.
+//! An array, a map, a struct, a large decimal or a stream's time with microseconds is in a column
+//! as its sort key and its internal format.
 
 use bigdecimal::num_bigint::Sign;
-use headwater_columns::{Batch, BatchBuilder, Builder, Column, Datum, Kind, write_decimal_key};
+use headwater_columns::{
+    Batch, BatchBuilder, Builder, Column, Datum, Kind, write_decimal_key, write_time_key,
+};
 
 use crate::decimal::Decimal;
 use crate::format::internal::{Input, write_value};
@@ -37,6 +39,8 @@ fn other<'a>(value: &Value, buffer: &'a mut Vec<u8>) -> Datum<'a> {
         let (unscaled, scale) = number.as_bigint_and_scale();
         let (sign, digits) = unscaled.to_radix_be(10);
         write_decimal_key(sign == Sign::Minus, &digits, scale, buffer);
+    } else if let Some(ms) = value.as_i64() {
+        write_time_key(ms, value.micros(), buffer);
     } else {
         sortable::write_with_nulls_first(value, buffer);
     }

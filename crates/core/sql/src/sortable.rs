@@ -92,7 +92,7 @@ pub(crate) fn write_with_nulls_first(value: &Value, out: &mut Vec<u8>) {
         Value::Null => return out.push(0),
         Value::Array(items) | Value::Struct(items) => &mut items.iter(),
         Value::Map(entries) => &mut entries.iter().flat_map(|(key, value)| [key, value]),
-        _ => return write(value, ASCENDING, out),
+        _ => return write_exactly(value, ASCENDING, out),
     };
 
     for item in items {

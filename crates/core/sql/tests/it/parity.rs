@@ -155,6 +155,20 @@ fn a_time_keeps_its_microseconds_beside_a_lambda() {
     assert_eq!(nested[1], r#"{"X":1,"SEEN":"2026-01-01T10:00:00.000001"}"#);
     let last = format!("SELECT i FROM s WHERE {LAMBDA} ORDER BY at DESC NULLS LAST LIMIT 1");
     assert_eq!(result(&mut session, &last).unwrap()[1], "3");
+
+    // The later time of each pair has fewer microseconds, or none.
+    for later in ["10:00:01.000100", "10:00:01"] {
+        let time = format!(
+            "CASE WHEN i = 1 THEN TIMESTAMP '2026-01-01 {later}' \
+             ELSE TIMESTAMP '2026-01-01 10:00:00.000900' END"
+        );
+        for sorted in [time.clone(), format!("STRUCT(a := {time})")] {
+            let select =
+                format!("SELECT i, {sorted} AS t FROM s WHERE i > 0 AND {LAMBDA} ORDER BY t");
+            let rows = result(&mut session, &select).unwrap();
+            assert!(rows[1].starts_with('3') && rows[2].starts_with('1'), "{select}: {rows:?}");
+        }
+    }
 }
 
 fn number(random: &mut Random, depth: u32) -> String {

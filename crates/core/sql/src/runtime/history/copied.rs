@@ -97,7 +97,7 @@ impl RowKeys {
     /// Everything in a table's definition on which its keys depend.
     pub fn identity(table: &Collection) -> String {
         let Collection { topic, key_format, capture, .. } = table;
-        format!("1 {topic} {key_format:?} {:?} {capture:?}", table.fields(Part::Key))
+        format!("2 {topic} {key_format:?} {:?} {capture:?}", table.fields(Part::Key))
     }
 
     /// Replaces `out` with a record's key. Returns false if the record changes no row.
