@@ -8,7 +8,7 @@ use crate::column::{Column, range_of, span};
 use crate::datum::{Datum, Kind};
 use crate::numbers::{power, scaled};
 
-/// It copies all bytes, and so keeps no other column in memory.
+/// It copies all bytes, and so keeps no other column in memory. Consecutive rows can share them.
 pub struct Builder {
     kind: Kind,
     slots: Vec<i64>,
@@ -45,6 +45,12 @@ impl Builder {
         };
         self.slots.push(slot);
         self.nulls.append(!matches!(datum, Datum::Null));
+    }
+
+    /// Adds the last value again, which must not be NULL, without a copy of its bytes.
+    pub fn repeat_last(&mut self) {
+        self.slots.extend_from_within(self.slots.len() - 1..);
+        self.nulls.append_non_null();
     }
 
     /// The slot of a decimal with other places. The earlier ones get those if they are more.
@@ -88,7 +94,10 @@ impl Builder {
         self.nulls.append_n_non_nulls(rows.len());
         let (slots, heap) = (&column.slots()[rows], column.heap());
         if self.kind.has_bytes() {
-            self.slots.extend(slots.iter().map(|it| store(&mut self.heap, &heap[range_of(*it)])));
+            for same in slots.chunk_by(i64::eq) {
+                let slot = store(&mut self.heap, &heap[range_of(same[0])]);
+                self.slots.extend(std::iter::repeat_n(slot, same.len()));
+            }
         } else {
             self.slots.extend_from_slice(slots);
         }

@@ -3,6 +3,8 @@
 //! An array, a map, a struct, a large decimal or a stream's time with microseconds is in a column
 //! as its sort key and its internal format.
 
+use std::sync::Arc;
+
 use bigdecimal::num_bigint::Sign;
 use headwater_columns::{
     Batch, BatchBuilder, Builder, Column, Datum, Kind, write_decimal_key, write_time_key,
@@ -75,6 +77,42 @@ pub(crate) fn value(datum: Datum<'_>) -> Value {
 #[inline]
 pub(crate) fn push(column: &mut Builder, value: &Value) {
     column.push(datum(value, &mut Vec::new()));
+}
+
+/// As [`push`], after `previous`. Rows that have the same list or text share it in the column too.
+#[inline]
+pub(crate) fn push_after(column: &mut Builder, previous: &Value, value: &Value) {
+    let is_shared = match (previous, value) {
+        (Value::String(a), Value::String(b)) => Arc::ptr_eq(a, b),
+        (Value::Array(a), Value::Array(b)) => Arc::ptr_eq(a, b),
+        _ => false,
+    };
+    if is_shared { column.repeat_last() } else { push(column, value) }
+}
+
+/// Puts the values of a column into a row, and converts one that consecutive rows share only once.
+/// Otherwise a subscript would cost as much as its whole array.
+pub(crate) struct Reader<'a> {
+    column: &'a Column,
+    /// The value's place in the row.
+    place: usize,
+    last: Datum<'a>,
+}
+
+impl<'a> Reader<'a> {
+    pub fn new(column: &'a Column, place: usize) -> Reader<'a> {
+        Reader { column, place, last: Datum::Null }
+    }
+
+    /// `row` must be as the previous call has left it.
+    #[inline]
+    pub fn read(&mut self, index: usize, row: &mut [Value]) {
+        let datum = self.column.get(index);
+        match (std::mem::replace(&mut self.last, datum), datum) {
+            (Datum::Bytes(_, last), Datum::Bytes(_, bytes)) if std::ptr::eq(last, bytes) => {}
+            _ => row[self.place].set(value(datum)),
+        }
+    }
 }
 
 pub(crate) fn column<'a>(values: impl IntoIterator<Item = &'a Value>) -> Column {

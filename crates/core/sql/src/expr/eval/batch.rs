@@ -54,9 +54,10 @@ impl Rows<'_> {
 
 /// Collects the results of `compute` until one is missing, or they are too large.
 fn collected(len: usize, mut compute: impl FnMut(usize) -> Option<Value>) -> Column {
-    let mut results = Builder::default();
+    let (mut results, mut previous) = (Builder::default(), Value::Null);
     for value in (0..len).map_while(&mut compute) {
-        datums::push(&mut results, &value);
+        datums::push_after(&mut results, &previous, &value);
+        previous = value;
         if results.byte_size() > MAX_COLUMN_BYTES {
             break;
         }
@@ -123,10 +124,12 @@ impl Node {
         let mut read = Vec::new();
         self.list_columns(&mut read);
         let mut row = vec![Value::Null; rows.batch.columns.len()];
+        let reader = |at: usize| datums::Reader::new(&rows.batch.columns[at], at);
+        let mut readers = Vec::from_iter(read.into_iter().map(reader));
 
         collected(rows.len(), |position| {
             let index = rows.selected.map_or(position, |rows| rows[position] as usize);
-            read.iter().for_each(|at| row[*at] = datums::value(rows.batch.columns[*at].get(index)));
+            readers.iter_mut().for_each(|reader| reader.read(index, &mut row));
             eval(&row)
         })
     }
@@ -244,13 +247,12 @@ impl Node {
     /// `varying` has the arguments that are not constants.
     fn called(&self, (body, takes_nulls): (&Bound, bool), varying: &Batch) -> Option<Column> {
         let mut args: Row = self.args.iter().map(|it| it.constant().cloned().into()).collect();
-        let places =
-            Vec::from_iter((0..args.len()).filter(|at| self.args[*at].constant().is_none()));
+        let places = (0..args.len()).filter(|at| self.args[*at].constant().is_none());
+        let readers = varying.columns.iter().zip(places);
+        let mut readers = Vec::from_iter(readers.map(|(it, at)| datums::Reader::new(it, at)));
 
         let results = collected(varying.len, |row| {
-            for (at, column) in places.iter().zip(&varying.columns) {
-                args[*at].set(datums::value(column.get(row)));
-            }
+            readers.iter_mut().for_each(|reader| reader.read(row, &mut args));
             let is_null = !takes_nulls && args.iter().any(Value::is_null);
             if is_null { Some(Value::Null) } else { body(&args).ok() }
         });

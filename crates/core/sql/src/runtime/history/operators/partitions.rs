@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::plan::view::{Top, Window};
 use crate::runtime::history::output::sort_keys;
 use crate::runtime::relational::window;
-use crate::value::{Row, row_bytes};
+use crate::value::{Row, Value, row_bytes};
 
 enum Function {
     Top(Top),
@@ -46,8 +46,15 @@ fn compute(
 ) -> Result<()> {
     let mut reservation = memory.reservation();
     let earlier_bytes = results.byte_size();
+    let mut previous = Row::new();
     for row in window::Results::new(plan, partition) {
-        datums::push_row(results, row?.iter());
+        let row = row?;
+        previous.resize(row.len(), Value::Null);
+        for (at, column) in results.next_row(row.len()).iter_mut().enumerate() {
+            datums::push_after(column, &previous[at], &row[at]);
+        }
+        previous = row;
+
         reservation
             .resize(results.byte_size().saturating_sub(earlier_bytes + memory.batch_bytes()));
         reservation.require_room()?;
