@@ -39,7 +39,8 @@ fn accounts() -> Fixture {
 fn subscribe<'a>(client: &Client<'a>, path: &str, select: &str, properties: Value) -> Reply<'a> {
     let request = json!({"sql": format!("{select} EMIT CHANGES;"), "properties": properties});
     let mut reply = client.send("POST", path, request.to_string());
-    let header = reply.line().unwrap();
+    // Empty lines keep the response alive while the query starts.
+    let header = std::iter::from_fn(|| reply.line()).find(|line| !line.is_empty()).unwrap();
     assert!(header.contains("queryId") || header.contains("header"), "{header}");
     reply
 }
