@@ -138,7 +138,8 @@ fn send(platform: &Platform, header: &str, request: &str) -> String {
     let mut stream = BufReader::new(platform.open(header, request));
     let mut response = Vec::new();
     stream.read_until(b'\n', &mut response).unwrap();
-    if !request.contains("/tail") {
+    let is_subscribed = request.contains("/subscribe ") && response.starts_with(b"HTTP/1.1 200");
+    if !request.contains("/tail") && !is_subscribed {
         // The server may close the connection without a TLS alert.
         let _ = stream.read_to_end(&mut response);
     }
