@@ -181,8 +181,9 @@ pub(crate) async fn narrowed(
         return Ok(ranges);
     }
 
-    let (times, deadline) = (bounds.time.clone(), Instant::now() + TIME_SEARCH);
+    let times = bounds.time.clone();
     let shortened = admin.run(async move |admin| {
+        let deadline = Instant::now() + TIME_SEARCH;
         let shorten = async |range: Range| {
             let (offsets, times) = (range.start..range.end, times.clone());
             let end = end_of_times(admin, &range.partition, offsets, times, deadline).await;
