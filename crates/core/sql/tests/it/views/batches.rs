@@ -193,7 +193,7 @@ fn rows_that_a_join_or_a_function_multiplies_are_returned_in_parts() {
 fn the_results_of_a_window_count_against_the_memory() {
     let world = streams();
     let query = "SELECT length(string_agg(repeat('x', 100), '') OVER ()) FROM s";
-    assert_eq!(of_numbers(&world, query, 200, 1 << 20), Ok(vec![20_000; 200]));
+    assert_eq!(of_numbers(&world, query, 200, 1 << 20).unwrap(), [20_000; 200]);
 
     let running = query.replace("OVER ()", "OVER (ORDER BY n)");
     assert_eq!(of_numbers(&world, &running, 200, 64 << 20).unwrap().last(), Some(&20_000));
