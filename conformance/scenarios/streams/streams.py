@@ -107,7 +107,7 @@ def internal_topics(cluster):
     wanted = [
         {"cleanup.policy": "delete", "retention.ms": "-1", "segment.bytes": "52428800", "message.timestamp.type": "CreateTime"},
         {"cleanup.policy": "compact"},
-        {"cleanup.policy": "compact,delete", "retention.ms": "-1"},
+        {"cleanup.policy": "compact,delete", "retention.ms": str(3_600_000 + 86_400_000)},
     ]
     for topic, expected in zip(INTERNAL, wanted):
         config = cluster.config(topic)
