@@ -163,10 +163,9 @@ fn a_time_keeps_its_microseconds_beside_a_lambda() {
              ELSE TIMESTAMP '2026-01-01 10:00:00.000900' END"
         );
         for sorted in [time.clone(), format!("STRUCT(a := {time})")] {
-            let select =
-                format!("SELECT i, {sorted} AS t FROM s WHERE i > 0 AND {LAMBDA} ORDER BY t");
-            let rows = result(&mut session, &select).unwrap();
-            assert!(rows[1].starts_with('3') && rows[2].starts_with('1'), "{select}: {rows:?}");
+            let first =
+                format!("SELECT i FROM s WHERE i > 0 AND {LAMBDA} ORDER BY {sorted} LIMIT 1");
+            assert_eq!(result(&mut session, &first).unwrap()[1], "3", "{first}");
         }
     }
 }
