@@ -114,16 +114,6 @@ pub fn decode_key(text: &str) -> Option<Vec<u8>> {
     bytes.collect::<Option<_>>().filter(|_| rest.is_empty())
 }
 
-/// Why the records of `topic` were not deleted. A DeleteRecords response has no message, so clients
-/// that explain its refusal use this one.
-#[must_use]
-pub fn deletion_refusal(topic: &str) -> String {
-    format!(
-        "The topic {topic} has {SETTING}=true, and its keys would lose their versions with their \
-         records. To delete records, first set it to false."
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -141,8 +141,8 @@ impl TopicConfigValues {
         let it = Effective { overrides, node };
         let policies = it.list("cleanup.policy");
         let has = |policy: &str| policies.iter().any(|it| it == policy);
-        // A key's version is in its last record, so neither retention nor the expiry of a tombstone
-        // may remove that, whatever the node's defaults are.
+        // A key's version is in its last record, so a tombstone must not expire. The node's retention
+        // does not apply either; storage restores the topic's own.
         let has_versions = it.boolean(crate::key_versions::SETTING);
         let unless_versioned =
             |name, unlimited| if has_versions { unlimited } else { it.long(name) };

@@ -98,7 +98,7 @@ pub(in crate::config) const TOPIC: &[Definition] = &[
     boolean("headwater.delete.protection", is("false")).topic().extension().used()
         .doc("Whether requests to delete the topic or its records are refused. Retention and compaction still run. Only the value false lifts the protection; removing the setting does not."),
     boolean("headwater.key.versions", is("false")).topic().extension().used()
-        .doc("Whether each record of a key gets the next version, in the header headwater-version. A record that names another version is refused, and a key can be read without a scan. Retention does not apply, and partitions cannot be added."),
+        .doc("Whether each record of a key gets the next version, in the header headwater-version. A record that names another version is refused, and a key can be read without a scan. Only the topic's own retention applies, not the node's, and partitions cannot be added."),
     text("headwater.schema.validation", is("none")).check(OneOf(&["none", "reject"])).topic().extension().used()
         .doc("With reject, the broker refuses batches whose records do not fit a schema that is registered for this topic."),
     text("headwater.schema.subject.name.strategy", is("topic")).check(OneOf(&["topic", "record", "topic_record"])).topic().extension().used()
