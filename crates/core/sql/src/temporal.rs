@@ -7,6 +7,10 @@ use headwater_java::calendar::days_from_civil;
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
+/// The timestamps that stand for PostgreSQL's `infinity` and `-infinity`, as in its JDBC driver.
+pub(crate) const INFINITY_MS: i64 = 9_223_372_036_825_200_000;
+pub(crate) const MINUS_INFINITY_MS: i64 = -9_223_372_036_832_400_000;
+
 /// The milliseconds of a unit from `MILLISECOND` to `DAY`, in the singular or plural and in any
 /// case.
 pub(crate) fn unit_ms(word: &str) -> Option<i64> {

@@ -65,7 +65,7 @@ impl TimestampReader {
         };
         let time = match (row.get(self.index), &self.pattern) {
             (Some(Value::String(text)), Some((pattern, zone))) => {
-                pattern.parse_timestamp(text, zone).map_err(ValueError::from)
+                pattern.parse_timestamp(text, zone).map(|(ms, _)| ms).map_err(ValueError::from)
             }
             (value, _) => {
                 value.and_then(Value::as_i64).ok_or_else(|| ValueError::mismatch("It is NULL."))

@@ -104,6 +104,11 @@ impl Value {
         }
     }
 
+    /// A TIME or a TIMESTAMP in microseconds, if they fit. The infinities are the extreme numbers.
+    pub fn in_microseconds(&self) -> Option<i64> {
+        crate::format::logical::to_units(self, 1_000)
+    }
+
     /// Replaces the [`micros`](Self::micros) of a TIME or a TIMESTAMP. Other values stay as they are.
     pub(crate) fn with_micros(self, micros: u16) -> Value {
         match (self, micros) {
@@ -193,6 +198,12 @@ impl Value {
             (Value::Decimal(number), _) => f.write_str(&number.to_plain_string()),
             (Value::String(text), _) => f.write_str(text),
             (Value::Bytes(bytes), _) => f.write_str(&STANDARD.encode(bytes)),
+            (Value::Date(i32::MAX) | Value::Timestamp(temporal::INFINITY_MS), _) => {
+                f.write_str("infinity")
+            }
+            (Value::Date(i32::MIN) | Value::Timestamp(temporal::MINUS_INFINITY_MS), _) => {
+                f.write_str("-infinity")
+            }
             (Value::Date(days), _) => temporal::write_date(f, i64::from(*days)),
             (Value::Time(ms), _) => temporal::write_time(f, *ms),
             (Value::Timestamp(ms), _) => temporal::write_timestamp(f, *ms),

@@ -66,7 +66,7 @@ mod tests {
             ("k K S SSSSSS A 'o''clock' ''", "11 11 0 089000 39967089 o'clock '"),
             ("YYYY-ww W e F", "2021-28 2 1 1"),
         ] {
-            assert_eq!(pattern(text).format_timestamp(MOMENT, &zone).as_deref(), Ok(expected));
+            assert_eq!(pattern(text).format_timestamp((MOMENT, 0), &zone).as_deref(), Ok(expected));
         }
         assert_eq!(pattern("yyyy[ HH]").format_date(0).as_deref(), Ok("1970"));
         assert!(pattern("yyyy HH").format_date(0).is_err());
@@ -74,7 +74,8 @@ mod tests {
 
     #[test]
     fn parsing_is_strict_about_widths_and_ranges() {
-        let parse = |text, input| pattern(text).parse_timestamp(input, &Zone::utc());
+        let parse =
+            |text, input| pattern(text).parse_timestamp(input, &Zone::utc()).map(|(ms, _)| ms);
         assert_eq!(parse("yyyyMMddHHmmssSSS", "20210704150607089"), Ok(MOMENT));
         assert_eq!(parse("d MMM yy h:mm:ss.SSS a z", "4 JUL 21 11:06:07.089 am EDT"), Ok(MOMENT));
         assert_eq!(parse("yyyy-DDD HH:mm:ss.SSSX", "2021-185 17:36:07.089+0230"), Ok(MOMENT));
@@ -100,7 +101,7 @@ mod tests {
     #[test]
     fn random_patterns_and_texts_never_panic_and_complete_patterns_round_trip() {
         let alphabet: Vec<char> = "yMdHhmsSaEzXxZVOQwWYDAn'[] -+:019é".chars().collect();
-        let whole = pattern("uuuu MMMM d, EEE hh:mm:ss.SSS a XXXXX");
+        let whole = pattern("uuuu MMMM d, EEE hh:mm:ss.SSSSSS a XXXXX");
         let zone = Zone::find("Europe/Berlin").expect("a zone");
         let mut state = 1_u64;
         let mut next = move |bound: usize| {
@@ -110,14 +111,14 @@ mod tests {
             (state >> 16) as usize % bound
         };
         for _ in 0..5_000 {
-            let ms = next(1 << 46) as i64 - (1 << 45);
-            let text = whole.format_timestamp(ms, &zone).expect("in range");
-            assert_eq!(whole.parse_timestamp(&text, &Zone::utc()), Ok(ms), "{text}");
+            let time = (next(1 << 46) as i64 - (1 << 45), next(1000) as u16);
+            let text = whole.format_timestamp(time, &zone).expect("in range");
+            assert_eq!(whole.parse_timestamp(&text, &Zone::utc()), Ok(time), "{text}");
             let [source, input]: [String; 2] = std::array::from_fn(|_| {
                 (0..next(8)).map(|_| alphabet[next(alphabet.len())]).collect()
             });
             if let Ok(pattern) = DateTimeFormatter::compile(&source) {
-                for input in [input, pattern.format_timestamp(ms, &zone).unwrap_or_default()] {
+                for input in [input, pattern.format_timestamp(time, &zone).unwrap_or_default()] {
                     let _ = (
                         pattern.parse_timestamp(&input, &zone),
                         pattern.parse_date_leniently::<BundledRules>(&input),

@@ -127,14 +127,11 @@ fn sql_type(ty: Type) -> Result<SqlType> {
 /// milliseconds, or as text.
 fn temporal(value: &Value, ty: Type) -> Result<Value> {
     let overflow = || Error::new(state::DATETIME_FIELD_OVERFLOW, "A timestamp is out of range.");
-    let micros = |ms: i64| {
-        let micros = ms.checked_mul(1_000).and_then(|it| it.checked_add(value.micros().into()));
-        micros.ok_or_else(overflow)
-    };
+    let micros = || value.in_microseconds().ok_or_else(overflow);
     Ok(match value {
         Value::String(text) => from_text(text, &sql_type(ty)?)?,
-        Value::Timestamp(ms) | Value::FineTimestamp(ms, _) => Value::Timestamp(micros(*ms)?),
-        Value::Time(ms) | Value::FineTime(ms, _) => Value::BigInt(micros((*ms).into())?),
+        Value::Timestamp(_) | Value::FineTimestamp(..) => Value::Timestamp(micros()?),
+        Value::Time(_) | Value::FineTime(..) => Value::BigInt(micros()?),
         other => other.clone(),
     })
 }

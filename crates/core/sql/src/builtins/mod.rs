@@ -15,7 +15,7 @@ use crate::types::Type;
 use crate::value::{Outcome, Value};
 
 pub use aggregate::Aggregator;
-pub(crate) use scalar::{instr, split_part, starts_with, text_end};
+pub(crate) use scalar::{instr, prepare_exact_parse, split_part, starts_with, text_end};
 
 /// A SQL function that has been prepared for one call site in a query.
 pub type Bound = Box<dyn Fn(&[Value]) -> Outcome + Send + Sync>;

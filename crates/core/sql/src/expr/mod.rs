@@ -280,6 +280,9 @@ impl fmt::Display for Expr {
             Op::Postgres(
                 Function::AsResult | Function::InMicroseconds | Function::InMilliseconds,
             ) => args[0].fmt(f),
+            Op::Postgres(Function::ParseExactly) => {
+                write!(f, "PARSE_{}({})", self.ty, joined(args, ", "))
+            }
             Op::Postgres(Function::Collated) => write!(f, "({} COLLATE {})", args[0], args[1]),
             Op::Postgres(function) => match function.name() {
                 name if name.starts_with(char::is_alphabetic) => {

@@ -112,6 +112,14 @@ pub(crate) fn keep_microseconds(expr: &mut Expr) {
     {
         expr.op = Op::Postgres(Function::CastOfParts);
     }
+    if expr.is_call_of(&["PARSE_TIME", "PARSE_TIMESTAMP"]) && may_have_microseconds(&expr.args[1]) {
+        expr.op = Op::Postgres(Function::ParseExactly);
+    }
+}
+
+/// Whether a pattern of Java can have a field that is finer than milliseconds.
+pub(crate) fn may_have_microseconds(pattern: &Expr) -> bool {
+    constant_text(pattern).is_none_or(|text| text.contains("SSSS") || text.contains(['n', 'N']))
 }
 
 pub(crate) fn varying_scale() -> Error {

@@ -9,13 +9,10 @@ use bigdecimal::BigDecimal;
 use super::{adapt, from_number, internal};
 use crate::cast;
 use crate::error::ValueError;
-use crate::temporal::{self, DAY_MS};
+use crate::temporal::{self, DAY_MS, INFINITY_MS, MINUS_INFINITY_MS};
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
-/// The timestamps that stand for PostgreSQL's `infinity` and `-infinity`, as in its JDBC driver.
-const INFINITY_MS: i64 = 9_223_372_036_825_200_000;
-const MINUS_INFINITY_MS: i64 = -9_223_372_036_832_400_000;
 /// The start of the year 10000.
 const YEAR_10000_MS: i64 = 253_402_300_800_000;
 
@@ -92,7 +89,7 @@ impl Logical {
 }
 
 /// Converts a stored number of time units. The highest and the lowest timestamp are infinite.
-pub(super) fn from_units(units: i64, units_per_ms: i64, ty: &Type) -> Outcome {
+pub(crate) fn from_units(units: i64, units_per_ms: i64, ty: &Type) -> Outcome {
     Ok(match (units, ty) {
         (i64::MAX, Type::Timestamp) => Value::Timestamp(INFINITY_MS),
         (i64::MIN, Type::Timestamp) => Value::Timestamp(MINUS_INFINITY_MS),
@@ -105,7 +102,7 @@ pub(super) fn from_units(units: i64, units_per_ms: i64, ty: &Type) -> Outcome {
 
 /// The inverse of [`from_units`], for a unit of at most a microsecond. `None` if there is no such
 /// number.
-pub(super) fn to_units(time: &Value, units_per_ms: i64) -> Option<i64> {
+pub(crate) fn to_units(time: &Value, units_per_ms: i64) -> Option<i64> {
     match time {
         Value::Timestamp(INFINITY_MS) => Some(i64::MAX),
         Value::Timestamp(MINUS_INFINITY_MS) => Some(i64::MIN),

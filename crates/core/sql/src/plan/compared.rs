@@ -6,6 +6,7 @@ use headwater_topology::Part;
 use super::{Pipeline, Step};
 use crate::collection::{Collection, CollectionKind, Column, ColumnRole};
 use crate::dialect::Dialect;
+use crate::expr::standard::may_have_microseconds;
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 
@@ -20,9 +21,7 @@ pub(crate) struct ComparedColumns {
 
 /// The functions whose result does not depend on the microseconds of their arguments. Those of ksqlDB
 /// take milliseconds by definition.
-#[rustfmt::skip]
-const COARSE: &[&str] =
-    &["COUNT", "DATE_TRUNC", "FORMAT_TIME", "FORMAT_TIMESTAMP", "TIMESTAMP_DIFFERENCE", "UNIX_TIMESTAMP"];
+const COARSE: &[&str] = &["COUNT", "DATE_TRUNC", "TIMESTAMP_DIFFERENCE", "UNIX_TIMESTAMP"];
 
 fn path_of(expr: &Expr) -> Option<Path> {
     match expr.op {
@@ -66,6 +65,8 @@ fn find_exact_times(expr: &Expr, found: &mut Vec<Path>) {
     }
 
     let is_coarse = expr.is_call_of(COARSE)
+        || expr.is_call_of(&["FORMAT_TIME", "FORMAT_TIMESTAMP"])
+            && !may_have_microseconds(&expr.args[1])
         || expr.op == Op::IsNull
         || expr.op == Op::Cast && expr.ty == Type::Date;
     let args = expr.args.iter().filter(|arg| !is_coarse || path_of(arg).is_none());

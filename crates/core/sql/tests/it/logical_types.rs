@@ -29,7 +29,7 @@ const TIMESTAMP: &str = r#""2026-11-01T13:14:15.123""#;
 const MIDNIGHT: &str = r#""2026-11-01T00:00:00.000""#;
 const DATE: &str = r#""2026-11-01""#;
 const TIME: &str = r#""13:14:15.123""#;
-const INFINITY: &str = r#""292278994-08-16T23:00:00.000""#;
+const INFINITY: &str = r#""infinity""#;
 /// The type of the columns that have a smaller scale than their values.
 const ROUNDED: &str = "DECIMAL(10, 2)";
 

@@ -46,6 +46,7 @@ const SHARED: &[&str] = &[
     "at IN ('2026-01-01 10:00:00.123999', '2026-01-01')", "at + INTERVAL '1' MONTH", "EXTRACT(SECOND FROM at)",
     "EXTRACT(EPOCH FROM at - ms), EXTRACT(SECOND FROM ms - at), EXTRACT(HOUR FROM at - ms)", "at::text::timestamp",
     "DATE_PART('epoch', at - r->seen)", "at::timestamptz::text", "DATE_TRUNC('milliseconds', at)",
+    "FORMAT_TIMESTAMP(at, 'ss.SSSSSS')", "PARSE_TIMESTAMP('2026-01-01 10:00:00.000007', 'yyyy-MM-dd HH:mm:ss.SSSSSS')",
 ];
 
 /// Select lists that need the planner of views, each with a part of the other one's refusal.

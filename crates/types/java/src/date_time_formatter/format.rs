@@ -1,7 +1,7 @@
 //! Formats dates and times with a `DateTimeFormatter` pattern.
 
 use super::zone::ABBREVIATIONS;
-use super::{DateTimeFormatter, Error, Item, Result, Zone, ZoneRules, in_range, styled};
+use super::{DateTimeFormatter, Error, ExactTime, Item, Result, Zone, ZoneRules, in_range, styled};
 use crate::calendar::{
     DAY_MS, MONTHS, WEEKDAYS, civil, days_from_civil, days_in_year, week_since, weekday,
 };
@@ -12,6 +12,8 @@ use crate::calendar::{
 struct Parts<'a> {
     date: Option<Date>,
     ms_of_day: Option<i64>,
+    /// The microseconds that follow the milliseconds.
+    micros: u16,
     /// Formats a zone field, given its pattern letter and count.
     zone: Option<&'a dyn Fn(char, usize) -> Option<String>>,
 }
@@ -41,15 +43,21 @@ impl DateTimeFormatter {
         })
     }
 
-    pub fn format_time(&self, ms: i64) -> Result<String> {
-        self.format(Parts { ms_of_day: Some(in_range(ms)?.rem_euclid(DAY_MS)), ..Parts::default() })
+    pub fn format_time(&self, (ms, micros): ExactTime) -> Result<String> {
+        let ms_of_day = Some(in_range(ms)?.rem_euclid(DAY_MS));
+        self.format(Parts { ms_of_day, micros, ..Parts::default() })
     }
 
-    pub fn format_timestamp(&self, ms: i64, zone: &Zone<impl ZoneRules>) -> Result<String> {
+    pub fn format_timestamp(
+        &self,
+        (ms, micros): ExactTime,
+        zone: &Zone<impl ZoneRules>,
+    ) -> Result<String> {
         let local_ms = ms + zone.offset_ms(ms)?;
         self.format(Parts {
             date: Some(Date::of(local_ms)),
             ms_of_day: Some(local_ms.rem_euclid(DAY_MS)),
+            micros,
             zone: Some(&|letter, count| zone_field(zone, ms, letter, count)),
         })
     }
@@ -69,7 +77,7 @@ fn write(items: &[Item], parts: Parts<'_>) -> Result<String, char> {
             Item::Literal(literal) => text.push(literal),
             Item::Optional(ref items) => text += &write(items, parts).unwrap_or_default(),
             Item::Field(letter, count) => {
-                let of_time = || time_field(parts.ms_of_day?, letter, count);
+                let of_time = || time_field((parts.ms_of_day?, parts.micros), letter, count);
                 let of_zone = || parts.zone?(letter, count);
                 let of_date = parts.date.and_then(|date| date_field(date, letter, count));
                 text += &of_date.or_else(of_time).or_else(of_zone).ok_or(letter)?;
@@ -129,9 +137,9 @@ fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
     Some(padded(number, count))
 }
 
-fn time_field(ms_of_day: i64, letter: char, count: usize) -> Option<String> {
+fn time_field((ms_of_day, micros): ExactTime, letter: char, count: usize) -> Option<String> {
     let hour = ms_of_day / 3_600_000;
-    let nanos = ms_of_day % 1000 * 1_000_000;
+    let nanos = ms_of_day % 1000 * 1_000_000 + i64::from(micros) * 1000;
     let number = match letter {
         'a' => return Some(if hour < 12 { "AM" } else { "PM" }.to_owned()),
         'H' => hour,
@@ -143,7 +151,7 @@ fn time_field(ms_of_day: i64, letter: char, count: usize) -> Option<String> {
         'S' => nanos / 10_i64.pow(9 - count as u32),
         'n' => nanos,
         'A' => ms_of_day,
-        'N' => ms_of_day * 1_000_000,
+        'N' => ms_of_day / 1000 * 1_000_000_000 + nanos,
         _ => return None,
     };
     Some(padded(number, count))

@@ -17,6 +17,9 @@ const MAX_DEPTH: usize = 16;
 /// offset.
 const RANGE_MS: RangeInclusive<i64> = -377_705_023_201_000..=253_402_207_200_999;
 
+/// A time or a timestamp in milliseconds, and the microseconds that follow them.
+pub type ExactTime = (i64, u16);
+
 type Result<T, E = Error> = std::result::Result<T, E>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use super::zone::{ABBREVIATIONS, read_offset};
 use super::{
-    DateTimeFormatter, Error, Item, OutOfRange, ParseError, Result, Zone, ZoneRules, in_range,
-    styled,
+    DateTimeFormatter, Error, ExactTime, Item, OutOfRange, ParseError, Result, Zone, ZoneRules,
+    in_range, styled,
 };
 use crate::calendar::{
     self, DAY_MS, MONTHS, WEEKDAYS, days_from_civil, days_in_month, days_in_year,
@@ -25,6 +25,8 @@ struct Fields {
     /// The parsed minutes, seconds and fraction of a second, or a complete time of day, summed in
     /// milliseconds.
     ms: i64,
+    /// The microseconds that follow them.
+    micros: u16,
 }
 
 #[derive(Clone)]
@@ -127,11 +129,12 @@ impl<R: ZoneRules> Reader<'_, R> {
             'h' => fields.hour_of_half_day = Some(within(0, 12)? % 12),
             'm' => fields.ms += within(0, 59)? * 60_000,
             's' => fields.ms += within(0, 59)? * 1000,
-            'S' => fields.ms += number * 1000 / 10_i64.pow(count as u32),
-            'n' => fields.ms += within(0, 999_999_999)? / 1_000_000,
+            'S' => fields.add_nanos(number * 10_i64.pow(9 - count as u32)),
+            'n' => fields.add_nanos(within(0, 999_999_999)?),
             'A' => (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS - 1)?),
             'N' => {
-                (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS * 1_000_000 - 1)? / 1_000_000)
+                (fields.hour, fields.ms) = (Some(0), 0);
+                fields.add_nanos(within(0, DAY_MS * 1_000_000 - 1)?);
             }
             // Fail on quarter and week fields, which do not determine a date.
             _ => return None,
@@ -182,6 +185,11 @@ impl<R: ZoneRules> Reader<'_, R> {
 }
 
 impl Fields {
+    fn add_nanos(&mut self, nanos: i64) {
+        self.ms += nanos / 1_000_000;
+        self.micros = (nanos / 1000 % 1000) as u16;
+    }
+
     fn year_and_month(&self) -> Result<(i64, i64), OutOfRange> {
         let year =
             self.year.map_or(1970, |year| if self.is_before_christ { 1 - year } else { year });
@@ -247,19 +255,16 @@ impl DateTimeFormatter {
 
     /// Parses a timestamp into milliseconds since 1970. A zone or an offset in the text overrides
     /// `zone`.
-    pub fn parse_timestamp<R: ZoneRules>(&self, text: &str, zone: &Zone<R>) -> Result<i64> {
+    pub fn parse_timestamp<R: ZoneRules>(&self, text: &str, zone: &Zone<R>) -> Result<ExactTime> {
         self.read(text, false, |fields, parsed_zone: Option<R>| {
             let local_ms = in_range(fields.days()? * DAY_MS + fields.ms_of_day()?)?;
-            parsed_zone
-                .as_ref()
-                .unwrap_or(&zone.rules)
-                .to_epoch_ms(local_ms)
-                .ok_or(OutOfRange.into())
+            let rules = parsed_zone.as_ref().unwrap_or(&zone.rules);
+            Ok((rules.to_epoch_ms(local_ms).ok_or(OutOfRange)?, fields.micros))
         })
     }
 
     /// Parses a time into milliseconds since midnight.
-    pub fn parse_time<R: ZoneRules>(&self, text: &str) -> Result<i64> {
+    pub fn parse_time<R: ZoneRules>(&self, text: &str) -> Result<ExactTime> {
         self.read(text, false, |fields, _: Option<R>| {
             if [fields.year, fields.month, fields.day, fields.day_of_year, fields.weekday]
                 .iter()
@@ -272,7 +277,7 @@ impl DateTimeFormatter {
             {
                 return Err(ParseError::IncompleteTime);
             }
-            Ok(fields.ms_of_day()? % DAY_MS)
+            Ok((fields.ms_of_day()? % DAY_MS, fields.micros))
         })
     }
 

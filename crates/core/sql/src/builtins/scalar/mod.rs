@@ -20,6 +20,7 @@ use crate::limits::MAX_VALUE_BYTES;
 use crate::value::{Outcome, Value};
 
 pub(crate) use strings::{instr, split_part, starts_with, text_end};
+pub(crate) use time::prepare_exact_parse;
 
 pub(super) const FAMILIES: &[(&str, &[Function])] = &[
     ("Numbers", math::ROWS),
@@ -75,7 +76,15 @@ impl<T: Send + Sync + 'static> Compiled<T> {
         index: usize,
         compile: fn(&str) -> Result<T, ValueError>,
     ) -> Result<Self, ValueError> {
-        let constant = call.constants.get(index).and_then(Option::as_ref).and_then(Value::as_str);
+        Self::of(call.constants, index, compile)
+    }
+
+    fn of(
+        constants: &[Option<Value>],
+        index: usize,
+        compile: fn(&str) -> Result<T, ValueError>,
+    ) -> Result<Self, ValueError> {
+        let constant = constants.get(index).and_then(Option::as_ref).and_then(Value::as_str);
         Ok(Compiled { index, compile, constant: constant.map(compile).transpose()? })
     }
 

@@ -1,13 +1,16 @@
 //! Functions of dates and times. Without a zone they use UTC, so that a result does not depend on
 //! the server.
 
-use headwater_java::date_time_formatter::DateTimeFormatter;
+use headwater_java::date_time_formatter::{DateTimeFormatter, ExactTime};
 
 use super::{Compiled, integer, text};
 use crate::builtins::Body::{Plain, Prepared};
 use crate::builtins::{Bound, Call, Function};
 use crate::error::ValueError;
+use crate::expr::Expr;
+use crate::expr::postgres::constant_text;
 use crate::temporal::DAY_MS;
+use crate::types::Type;
 use crate::value::{Outcome, Value};
 use crate::zone::{BundledRules, Zone};
 
@@ -27,7 +30,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("FORMAT_DATE", &["(date DATE, pattern STRING) STRING"], "A date as text. Patterns are those of Java's DateTimeFormatter, with English names.",
         ("FORMAT_DATE(FROM_DAYS(0), 'EEEE, MMM d')", "Thursday, Jan 1"), Prepared(format_date)),
     Function::new("FORMAT_TIME", &["(time TIME, pattern STRING) STRING"], "A time as text.", ("FORMAT_TIME(PARSE_TIME('13:05', 'HH:mm'), 'h:mm a')", "1:05 PM"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.format_time(integer(args, 0))?.into())))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.format_time(exact_time(args))?.into())))),
     Function::new("FORMAT_TIMESTAMP", &["(timestamp TIMESTAMP, pattern STRING) STRING", "(timestamp TIMESTAMP, pattern STRING, zone STRING) STRING"],
         "A timestamp as text, in a zone that is by default UTC.",
         ("FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'yyyy-MM-dd HH:mm z', 'America/New_York')", "1969-12-31 19:00 EST"), Prepared(format_timestamp)),
@@ -39,16 +42,16 @@ pub(super) const ROWS: &[Function] = &[
         ("PARSE_DATE('2/30/2024', 'MM/dd/yyyy')", "2024-03-01"),
         Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Date(pattern.parse_date_leniently::<BundledRules>(text(args, 0))?))))),
     Function::new("PARSE_TIME", &["(text STRING, pattern STRING) TIME"], "The time in a text.", ("PARSE_TIME('1:05:09 pm', 'h:mm:ss a')", "13:05:09"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Time(pattern.parse_time::<BundledRules>(text(args, 0))? as i32))))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(parse_time(pattern, args)?.with_micros(0))))),
     Function::new("PARSE_TIMESTAMP", &["(text STRING, pattern STRING) TIMESTAMP", "(text STRING, pattern STRING, zone STRING) TIMESTAMP"],
         "The timestamp in a text. The zone, by default UTC, applies unless the text has one.",
         ("PARSE_TIMESTAMP('2024-07-01 12:00', 'yyyy-MM-dd HH:mm', 'Europe/Berlin')", "2024-07-01T10:00:00.000"),
-        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(Value::Timestamp(pattern.parse_timestamp(text(args, 0), zone)?))))),
+        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(parse_timestamp(pattern, zone, args)?.with_micros(0))))),
     Function::new("STRINGTODATE", &["(text STRING, pattern STRING) INT"], "The date in a text, as days since 1970.", ("STRINGTODATE('19700111', 'yyyyMMdd')", "10"),
         Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.parse_date::<BundledRules>(text(args, 0))?.into())))),
     Function::new("STRINGTOTIMESTAMP", &["(text STRING, pattern STRING) BIGINT", "(text STRING, pattern STRING, zone STRING) BIGINT"],
         "As PARSE_TIMESTAMP, in milliseconds since 1970.", ("STRINGTOTIMESTAMP('01:00:02 +01:00', 'HH:mm:ss xxx')", "2000"),
-        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(pattern.parse_timestamp(text(args, 0), zone)?.into())))),
+        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(pattern.parse_timestamp(text(args, 0), zone)?.0.into())))),
     Function::new("TIMEADD", OF_TIME, "A later time, which continues after midnight.",
         ("TIMEADD(HOURS, 2, PARSE_TIME('23:00:01', 'HH:mm:ss'))", "01:00:01"), Plain(|args| shift(args, 1))),
     Function::new("TIMESTAMPADD", OF_TIMESTAMP, "A later timestamp.", ("TIMESTAMPADD(MINUTES, 90, FROM_UNIXTIME(0))", "1970-01-01T01:30:00.000"), Plain(|args| shift(args, 1))),
@@ -107,14 +110,44 @@ fn with_zone(
     call: &Call<'_>,
     body: fn(&DateTimeFormatter, &Zone, &[Value]) -> Outcome,
 ) -> Result<Bound, ValueError> {
-    let pattern = Compiled::new(call, 1, compile_pattern)?;
-    let mut zone = Compiled::new(call, 2, find_zone)?;
-    if call.types.len() < 3 {
+    bind_with_zone(call.constants, body)
+}
+
+fn bind_with_zone(
+    constants: &[Option<Value>],
+    body: fn(&DateTimeFormatter, &Zone, &[Value]) -> Outcome,
+) -> Result<Bound, ValueError> {
+    let pattern = Compiled::of(constants, 1, compile_pattern)?;
+    let mut zone = Compiled::of(constants, 2, find_zone)?;
+    if constants.len() < 3 {
         zone.constant = Some(Zone::utc());
     }
     Ok(Box::new(move |args| {
         pattern.with(args, |pattern| zone.with(args, |zone| body(pattern, zone, args)))
     }))
+}
+
+fn exact_time(args: &[Value]) -> ExactTime {
+    (integer(args, 0), args[0].micros())
+}
+
+fn parse_time(pattern: &DateTimeFormatter, args: &[Value]) -> Outcome {
+    let (ms, micros) = pattern.parse_time::<BundledRules>(text(args, 0))?;
+    Ok(Value::Time(ms as i32).with_micros(micros))
+}
+
+fn parse_timestamp(pattern: &DateTimeFormatter, zone: &Zone, args: &[Value]) -> Outcome {
+    let (ms, micros) = pattern.parse_timestamp(text(args, 0), zone)?;
+    Ok(Value::Timestamp(ms).with_micros(micros))
+}
+
+/// Prepares PARSE_TIME or PARSE_TIMESTAMP as PostgreSQL's dialect has them, with microseconds.
+pub(crate) fn prepare_exact_parse(call: &Expr) -> Result<Bound, ValueError> {
+    let constants = Vec::from_iter(call.args.iter().map(|arg| constant_text(arg).map(Value::from)));
+    match call.ty {
+        Type::Time => Ok(Compiled::of(&constants, 1, compile_pattern)?.bind(parse_time)),
+        _ => bind_with_zone(&constants, parse_timestamp),
+    }
 }
 
 fn format_date(call: &Call<'_>) -> Result<Bound, ValueError> {
@@ -123,7 +156,7 @@ fn format_date(call: &Call<'_>) -> Result<Bound, ValueError> {
 
 fn format_timestamp(call: &Call<'_>) -> Result<Bound, ValueError> {
     with_zone(call, |pattern, zone, args| {
-        Ok(pattern.format_timestamp(integer(args, 0), zone)?.into())
+        Ok(pattern.format_timestamp(exact_time(args), zone)?.into())
     })
 }
 

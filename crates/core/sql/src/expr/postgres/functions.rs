@@ -16,7 +16,7 @@ use super::{
     uuids, zoned,
 };
 use crate::ast::{Arithmetic, Comparison};
-use crate::builtins::{Bound, instr, split_part, starts_with, text_end};
+use crate::builtins::{Bound, instr, prepare_exact_parse, split_part, starts_with, text_end};
 use crate::error::ValueError;
 use crate::expr::{Expr, standard};
 use crate::types::Type;
@@ -448,6 +448,7 @@ functions! {
     JsonbInZone = "JSONB IN ZONE", strict(&[], zoned::to_json);
     CollatedLike = "LIKE BY KEY", prepared(&[], order::prepare_like);
     InMilliseconds = "IN MILLISECONDS", strict(&[], time::in_milliseconds);
+    ParseExactly = "PARSE WITH PATTERN", prepared(&[], prepare_exact_parse);
     /// A text with the name of its collation, in the query of a stream.
     Collated = "AS COLLATED", strict(&[], |args, _| Ok(args[0].clone()));
 }

@@ -10,6 +10,7 @@ use super::cast::from_decimal;
 use super::interval::Interval;
 use super::{TIMESTAMPTZ, double, integer, out_of_range, session_zone, string, unsupported};
 use crate::error::ValueError;
+use crate::format::logical::from_units;
 use crate::temporal::{self, civil};
 use crate::types::Type;
 use crate::value::{Outcome, Value};
@@ -40,15 +41,16 @@ pub(super) fn instant(value: &Value) -> Result<i64, ValueError> {
 
 /// Converts the time or the timestamp of a stream, which counts milliseconds.
 pub(super) fn in_microseconds(args: &[Value], ty: &Type) -> Outcome {
-    let micros = checked(integer(&args[0]).checked_mul(MILLISECOND))? + i64::from(args[0].micros());
+    let micros = match args[0].in_microseconds() {
+        Some(infinite @ (i64::MIN | i64::MAX)) => infinite,
+        finite => checked(finite)?,
+    };
     Ok(if *ty == Type::Time { micros.into() } else { Value::Timestamp(micros) })
 }
 
 /// A timestamp as the queries of streams have it.
 pub(super) fn in_milliseconds(args: &[Value], _: &Type) -> Outcome {
-    let micros = integer(&args[0]);
-    let ms = Value::Timestamp(micros.div_euclid(MILLISECOND));
-    Ok(ms.with_micros(micros.rem_euclid(MILLISECOND) as u16))
+    from_units(integer(&args[0]), MILLISECOND, &Type::Timestamp)
 }
 
 /// Converts the dates by which a source represents `infinity` and `-infinity` to those of the texts.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Analyzer;
+use super::coerce::with_microseconds;
 use super::texts::{EQUATING, ORDERING};
 use crate::builtins::signature::Argument;
 use crate::builtins::{self, Body};
@@ -117,6 +118,7 @@ pub(in crate::planner) fn ksqldb_function(
     let scope = Scope::default();
     let found =
         Analyzer::new(&scope, Dialect::Postgres, host).resolve(function, typed, &arguments)?;
+    let found = with_microseconds(found, Dialect::Postgres);
     Ok(match &found.ty {
         // The planner of views copies expressions, and each copy would have another value.
         _ if found.is_volatile() => None,

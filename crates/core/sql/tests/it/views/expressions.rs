@@ -94,6 +94,8 @@ fn every_function_and_operator_equals_postgresql() {
     untested.retain(|name| !of_streams.contains(name) && !name.ends_with(" DOUBLE"));
     // `time_zones` and `collations` compare the queries of streams that call these with views.
     untested.retain(|name| !["IN MILLISECONDS", "AS COLLATED"].contains(name));
+    // `microseconds.txt` and `parity` have this one.
+    untested.retain(|name| *name != "PARSE WITH PATTERN");
     // `database_types` and `addresses_and_ranges` compare these.
     untested.retain(|name| !["ADDRESS ", "RANGE ", "UUID_"].iter().any(|it| name.starts_with(it)));
     untested.retain(|name| !["LOWER ELEMENTS", "LIKE BY KEY"].contains(name));
