@@ -3,12 +3,14 @@
 //! | mark | header | meaning |
 //! |---|---|---|
 //! | erasure | [`ERASED_HEADER`]: a hash | The key's earlier records are erased. The mark has its next version. |
-//! | versions | [`VERSIONS_HEADER`]: `HASH=VERSION,…` | The last records of these keys are about to be deleted. |
+//! | versions | [`VERSIONS_HEADER`]: `HASH=VERSION,…` | The last records of these keys are about to be deleted. `VERSION!` is that of an erasure whose mark is. |
 //!
 //! Invariants
 //! - A mark names a key only by its hash, because a key can be personal data itself.
 //! - A mark is an ordinary record without a value, so replicas, backups and mirrors carry it. It has
 //!   a key only in a compacted topic, where every record needs one.
+//! - A key's last erasure is kept for ever, even if the key has begun again, because a backup can
+//!   have the earlier records.
 //!
 //! [`requests`] has what brokers and clients agree on for an erasure. This crate knows nothing of
 //! logs or connections.
@@ -28,7 +30,7 @@ pub const VERSIONS_HEADER: &str = "headwater-versions";
 /// The most bytes that a key adds to a mark with versions.
 pub const KEPT_VERSION_BYTES: usize = 54;
 
-/// Follows the version of a key whose last record was an erasure's mark.
+/// Follows the version of an erasure.
 const ERASED_SUFFIX: char = '!';
 
 /// Stands for a key: its SipHash-2-4 under the all-zero secret. With 128 bits, two keys of a
@@ -61,9 +63,9 @@ impl fmt::Display for KeyHash {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeptVersion {
     pub key: KeyHash,
-    /// The version of the key's last record, which is positive.
+    /// The version of a deleted record; 0 if it had none, or was aborted.
     pub version: u64,
-    /// Whether that record was an erasure's mark.
+    /// Whether that record was an erasure's mark. The key may have records with later versions.
     pub is_erased: bool,
 }
 
@@ -71,7 +73,8 @@ impl KeptVersion {
     fn parse(text: &str) -> Option<Self> {
         let (key, rest) = text.split_once('=')?;
         let erased = rest.strip_suffix(ERASED_SUFFIX);
-        let version = parse_version(erased.unwrap_or(rest).as_bytes())?;
+        let digits = erased.unwrap_or(rest).as_bytes();
+        let version = if rest == "0" { 0 } else { parse_version(digits)? };
         Some(Self { key: KeyHash::parse(key)?, version, is_erased: erased.is_some() })
     }
 
@@ -85,7 +88,7 @@ impl KeptVersion {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mark {
     Erasure(KeyHash),
-    /// The versions of at least one key.
+    /// The versions of at least one key, each of which occurs once.
     Versions(Vec<KeptVersion>),
 }
 
@@ -94,12 +97,22 @@ impl Mark {
     /// been given a mark's header.
     #[must_use]
     pub fn of(record: &Record<'_>) -> Option<Self> {
-        if record.value.is_some() {
+        Self::of_parts(record.key, record.value, record.headers().map(|it| (it.key, it.value)))
+    }
+
+    /// As [`Mark::of`], for a record in another form.
+    #[must_use]
+    pub fn of_parts<'a>(
+        key: Option<&[u8]>,
+        value: Option<&[u8]>,
+        mut headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>,
+    ) -> Option<Self> {
+        if value.is_some() {
             return None;
         }
-        let mark = record.headers().find_map(|header| {
-            let text = || str::from_utf8(header.value?).ok();
-            match str::from_utf8(header.key).ok()? {
+        let mark = headers.find_map(|(name, value)| {
+            let text = || str::from_utf8(value?).ok();
+            match str::from_utf8(name).ok()? {
                 ERASED_HEADER => KeyHash::parse(text()?).map(Self::Erasure),
                 VERSIONS_HEADER => {
                     let versions = text()?.split(',').map(KeptVersion::parse);
@@ -108,26 +121,33 @@ impl Mark {
                 _ => None,
             }
         })?;
-        record.key.is_none_or(|key| key == mark.key().as_bytes()).then_some(mark)
+        key.is_none_or(|key| key == mark.key().as_bytes()).then_some(mark)
     }
 
-    fn key(&self) -> String {
+    /// The key of the mark's record in a compacted topic.
+    #[must_use]
+    pub fn key(&self) -> String {
         match self {
             Self::Erasure(key) => format!("{ERASED_HEADER}:{key}"),
             Self::Versions(versions) => format!("{VERSIONS_HEADER}:{}", versions[0].text()),
         }
     }
 
-    /// A batch with the mark as its only record, which names `version` if there is one.
+    /// The name and the value of the mark's header.
     #[must_use]
-    pub fn batch(&self, version: Option<u64>, is_compacted: bool, now_ms: i64) -> Vec<u8> {
-        let own = match self {
+    pub fn header(&self) -> (&'static str, String) {
+        match self {
             Self::Erasure(key) => (ERASED_HEADER, key.to_string()),
             Self::Versions(versions) => {
                 (VERSIONS_HEADER, Vec::from_iter(versions.iter().map(KeptVersion::text)).join(","))
             }
-        };
-        let texts = [Some(own), version.map(|version| (HEADER, version.to_string()))];
+        }
+    }
+
+    /// A batch with the mark as its only record, which names `version` if there is one.
+    #[must_use]
+    pub fn batch(&self, version: Option<u64>, is_compacted: bool, now_ms: i64) -> Vec<u8> {
+        let texts = [Some(self.header()), version.map(|version| (HEADER, version.to_string()))];
         let headers = texts.iter().flatten();
         let headers = headers
             .map(|(name, text)| Header { key: name.as_bytes(), value: Some(text.as_bytes()) });
@@ -190,6 +210,15 @@ mod tests {
             text[at] = b"+-=,!g \xff"[random.below(8)];
             assert_eq!(mark_with(None, None, VERSIONS_HEADER, &text), None, "seed {seed}");
         }
+    }
+
+    #[test]
+    fn a_key_without_a_version_is_kept_and_an_erasure_has_one() {
+        let key = KeyHash::of(b"ada");
+        let mark = |text: String| mark_with(None, None, VERSIONS_HEADER, text.as_bytes());
+        let kept = KeptVersion { key, version: 0, is_erased: false };
+        assert_eq!(mark(format!("{key}=0")), Some(Mark::Versions(vec![kept])));
+        assert_eq!(mark(format!("{key}=0!")), None);
     }
 
     #[test]

@@ -100,14 +100,8 @@ pub struct KeyStatus {
     pub records: u64,
     /// The offset of the mark, if the key is erased and has no later record.
     pub erased_at: Option<Offset>,
-}
-
-impl KeyStatus {
-    /// Whether the partition knows nothing of the key.
-    #[must_use]
-    pub fn is_unknown(&self) -> bool {
-        *self == Self::default()
-    }
+    /// Whether the key has had a record. Files and backups can still have a deleted one.
+    pub is_known: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,8 +115,9 @@ impl Answer {
     #[must_use]
     pub fn text(self) -> String {
         match self {
-            Self::Key(KeyStatus { version, records, erased_at }) => {
-                format!("{PREFIX}key:{version}:{records}:{}", erased_at.unwrap_or(Offset::NONE))
+            Self::Key(KeyStatus { version, records, erased_at, is_known }) => {
+                let erased_at = erased_at.unwrap_or(Offset::NONE);
+                format!("{PREFIX}key:{version}:{records}:{erased_at}:{is_known}")
             }
             Self::Progress(offset) => format!("{PREFIX}progress:{offset}"),
         }
@@ -131,10 +126,11 @@ impl Answer {
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         Some(match fields(text)?[..] {
-            ["key", version, records, erased_at] => Self::Key(KeyStatus {
+            ["key", version, records, erased_at, is_known] => Self::Key(KeyStatus {
                 version: version.parse().ok()?,
                 records: records.parse().ok()?,
                 erased_at: Some(Offset(erased_at.parse().ok()?)).filter(|it| it.0 >= 0),
+                is_known: is_known.parse().ok()?,
             }),
             ["progress", offset] => Self::Progress(Offset(offset.parse().ok()?)),
             _ => return None,
@@ -166,8 +162,8 @@ mod tests {
                 assert_eq!(Question::parse(&text[..random.below(text.len())]), None, "seed {seed}");
             }
 
-            let erased_at = random.one_in(2).then_some(offset);
-            let status = KeyStatus { version: number, records: number / 2, erased_at };
+            let (erased_at, is_known) = (random.one_in(2).then_some(offset), random.one_in(2));
+            let status = KeyStatus { version: number, records: number / 2, erased_at, is_known };
             for answer in [Answer::Key(status), Answer::Progress(offset)] {
                 assert_eq!(Answer::parse(&answer.text()), Some(answer), "seed {seed}");
             }

@@ -235,4 +235,6 @@ pub enum PlantedBug {
     StaleKeyVersions,
     /// Injected bug: a key index keeps the versions of records that a truncation has removed.
     KeyVersionsOutliveTruncation,
+    /// Injected bug: an erasure leaves the key's records in the active segment.
+    ErasureSkipsActiveSegment,
 }

@@ -10,7 +10,7 @@ use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use crate::header::at;
 use crate::{
-    Attributes, BatchBuilder, BatchHeader, BatchOptions, BatchView, RecordsError, Scratch,
+    Attributes, BatchBuilder, BatchHeader, BatchOptions, BatchView, Record, RecordsError, Scratch,
     empty_batch, patch,
 };
 
@@ -44,7 +44,7 @@ pub fn write_without_producer(
     {
         out.extend_from_slice(batch.bytes());
     } else {
-        out.append(&mut rebuild(batch, offsets)?);
+        out.append(&mut rebuild(batch, &|record| offsets.contains(&record.offset.0))?);
     }
     let bytes = &mut out[position..];
     let Ok(header) = BatchHeader::parse(bytes) else { return Ok(None) };
@@ -56,13 +56,19 @@ pub fn write_without_producer(
     Ok(BatchHeader::parse(bytes).ok())
 }
 
-/// Re-encodes a batch with only its records within `offsets`, using the same compression codec.
+/// Re-encodes a batch with only the records that it `keeps`, using the same compression codec.
 /// Returns no bytes if there are none.
-fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, RecordsError> {
+///
+/// # Errors
+/// The records cannot be read.
+pub fn rebuild(
+    batch: &BatchView<'_>,
+    keeps: &dyn Fn(&Record<'_>) -> bool,
+) -> Result<Vec<u8>, RecordsError> {
     let mut space = Vec::new();
     let records = batch.records(&mut Scratch::new(), &mut space, MAX_DECOMPRESSED_BYTES)?;
     let mut records = records.collect::<Result<Vec<_>, _>>()?;
-    records.retain(|record| offsets.contains(&record.offset.0));
+    records.retain(keeps);
     let base_offset = records.first().map_or(Offset::ZERO, |first| first.offset);
     let mut builder =
         BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::of(batch.header()) });

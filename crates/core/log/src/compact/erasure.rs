@@ -9,7 +9,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use headwater_base::Offset;
+use headwater_base::{Offset, planted};
 use headwater_records::{BatchView, RecordsError, Scratch, empty_batch};
 
 use super::filter::{Counts, is_last_of_producer};
@@ -52,6 +52,11 @@ impl Erasure {
         let ranges = log.segment_bases().zip(ends);
         let end = ranges.filter(|(base, end)| self.affects(*base, *end)).last().map(|it| it.1);
         if end == Some(log_end) {
+            planted!(
+                log.config().planted,
+                ErasureSkipsActiveSegment,
+                return Ok(log.segment_bases().last().unwrap_or(Offset::ZERO))
+            );
             log.roll(now_ms)?;
         }
         Ok(end.unwrap_or(Offset::ZERO))

@@ -49,7 +49,8 @@ pub struct Visible {
     pub compacted_to: Offset,
 }
 
-/// The keys that these batches have or keep within `offsets`, each with its last offset there.
+/// The keys that these batches have or keep within `offsets`, with the offsets of their marks and
+/// their last records.
 ///
 /// # Errors
 /// A batch is unreadable.
@@ -67,8 +68,8 @@ pub fn keys_in(
             let offset = record.offset;
             match Mark::of(&record) {
                 _ if !offsets.contains(&offset) => {}
-                Some(Mark::Erasure(key)) => last.extend([(key, offset)]),
-                Some(Mark::Versions(kept)) => last.extend(kept.iter().map(|it| (it.key, offset))),
+                Some(Mark::Erasure(key)) => keys.extend([(key, offset)]),
+                Some(Mark::Versions(kept)) => keys.extend(kept.iter().map(|it| (it.key, offset))),
                 None => last.extend(record.key.map(|key| (KeyHash::of(key), offset))),
             }
         }
@@ -77,6 +78,12 @@ pub fn keys_in(
         keys.extend(last);
     }
     Ok(keys)
+}
+
+/// The last of the marks with the highest version. A delayed or renewed mark can follow one with a
+/// higher version.
+fn highest(marks: Vec<Entry>) -> Option<KeyVersion> {
+    marks.into_iter().map(|it| KeyVersion::of(it, it.offset)).max_by_key(|it| it.version)
 }
 
 impl KeyIndex {
@@ -131,27 +138,44 @@ impl KeyIndex {
     pub fn version(&self, key: KeyHash, log_start: Offset) -> Result<KeyVersion, KeyError> {
         let last = self.last(key, &|_| true)?;
         let last = if last.offset < log_start { KeyVersion::NONE } else { last };
-        if !self.has_version_marks {
-            return Ok(last);
-        }
 
-        // A mark that was delayed can follow one with a higher version.
-        let kept = self.entries(kept_of(key), log_start, usize::MAX)?.into_iter();
-        let kept = kept.map(|it| KeyVersion::of(it, it.offset)).max_by_key(|it| it.version);
-        Ok(kept.filter(|it| it.version > last.version).unwrap_or(last))
+        let kept = highest(self.kept(key, log_start)?);
+        Ok(kept.filter(|it| it.version > last.version || last == KeyVersion::NONE).unwrap_or(last))
     }
 
-    /// The key's version, if the log would lose it by starting just after `offset`.
+    /// The entries of the marks that keep a version of the key, from `from` on.
+    fn kept(&self, key: KeyHash, from: Offset) -> Result<Vec<Entry>, KeyError> {
+        if !self.has_version_marks {
+            return Ok(Vec::new());
+        }
+        self.entries(kept_of(key), from, usize::MAX)
+    }
+
+    /// What the log would lose of a key that has a record or a mark at `offset`, by starting just
+    /// after that: its version, its last erasure, or both.
     ///
     /// # Errors
     /// I/O errors, and damage of a run.
-    pub fn version_held_at(
+    pub fn versions_held_at(
         &self,
         key: KeyHash,
         offset: Offset,
-    ) -> Result<Option<KeptVersion>, KeyError> {
-        let KeyVersion { version, offset: held_at, is_erased, .. } = self.version(key, offset)?;
-        Ok((held_at == offset && version > 0).then_some(KeptVersion { key, version, is_erased }))
+    ) -> Result<Vec<KeptVersion>, KeyError> {
+        // Even an aborted record stays in its segment, so its key must remain known to an erasure.
+        let current = self.version(key, offset)?;
+        let current =
+            if current == KeyVersion::NONE { KeyVersion { offset, ..current } } else { current };
+
+        let mut marks = self.kept(key, offset)?;
+        if self.last_erasure() >= offset {
+            marks = [self.entries(key, offset, 1)?, marks].concat();
+        }
+        marks.retain(Entry::is_erasure);
+
+        let held = highest(marks).into_iter().chain([current]).filter(|it| it.offset == offset);
+        let kept =
+            |it: KeyVersion| KeptVersion { key, version: it.version, is_erased: it.is_erased };
+        Ok(held.map(kept).collect())
     }
 
     /// The offset at which a read of the key begins.
@@ -207,7 +231,8 @@ impl KeyIndex {
             self.entries(aborted_of(key), unerased.max(visible.compacted_to), limit)?.len();
         let records = MAX_COUNTED.min((committed + aborted) as u64);
         let erased_at = (last.is_erased && records == 0).then_some(last.offset);
-        Ok((KeyStatus { version: last.version, records, erased_at }, last.decided_at))
+        let is_known = last != KeyVersion::NONE || records > 0;
+        Ok((KeyStatus { version: last.version, records, erased_at, is_known }, last.decided_at))
     }
 
     /// The erasures whose marks are at or after `from`.

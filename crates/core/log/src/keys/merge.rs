@@ -109,7 +109,12 @@ impl Merge {
     /// A replica needs the marks of erasures until it has carried them out, even deleted ones.
     fn keeps(&self, entry: Entry, next: Option<Entry>) -> bool {
         let Visible { log_start, compacted_to } = self.visible;
-        let is_compacted = next.is_some_and(|it| it.key == entry.key && it.offset < compacted_to);
+        // Compaction retains marks, so only a higher version of the same kind replaces one.
+        let is_compacted = next.is_some_and(|it| {
+            (it.key, it.is_erasure()) == (entry.key, entry.is_erasure())
+                && it.version >= entry.version
+                && it.offset < compacted_to
+        });
         ERASURE_MARKS.contains(&entry.key) || entry.offset >= log_start && !is_compacted
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::key_versions::{HEADER, KeyStart};
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
-use headwater_key_marks::KeyHash;
+use headwater_key_marks::{KeptVersion, KeyHash, Mark};
 use headwater_log::keys::{KeyError, KeyIndex, LogMark, Merge, Placement, Visible};
 use headwater_log::{AppendContext, Disk, Log, LogConfig, MemDisk, OpenMode, Origin};
 use headwater_records::{BatchBuilder, BatchOptions, Header, Scratch};
@@ -227,6 +227,22 @@ fn a_merge_drops_what_compaction_has_removed() {
 
     // An erasure must search the segments whose records the index may have dropped.
     assert_eq!(bench.open(ALONE).unwrap().thinned_to(), compacted_to);
+}
+
+#[test]
+fn a_merge_keeps_the_marks_that_compaction_retains() {
+    let (mut bench, key) = (Bench::new(), KeyHash::of(b"ada"));
+    let kept = |version, is_erased| KeptVersion { key, version, is_erased };
+    for version in [kept(4, false), kept(3, true), kept(0, false)] {
+        let mut bytes = Mark::Versions(vec![version]).batch(None, true, NOW);
+        let context = AppendContext::client(LeaderEpoch(0), NOW);
+        bench.log.append_as_leader(&mut bytes, &context).unwrap();
+        bench.flush(bench.log.log_end_offset(), Offset(3));
+    }
+
+    let held = [0, 1].map(|offset| bench.index.versions_held_at(key, Offset(offset)).unwrap());
+    assert_eq!((held[0][0], held[1][0]), (kept(4, false), kept(3, true)));
+    assert_eq!(bench.index.runs().len(), 1);
 }
 
 #[test]

@@ -105,7 +105,7 @@ impl Plan {
         };
 
         let status = status_in(partition).await.map_err(|error| explain(error, topic))?;
-        if status.is_unknown() {
+        if !status.is_known {
             return Err(explain(Error::api(requests::NO_RECORDS, None), topic));
         }
 

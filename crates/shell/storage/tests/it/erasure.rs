@@ -10,9 +10,11 @@ use headwater_log::compact::Erased;
 use headwater_log::disk::{Disk, read_whole, replace_whole};
 use headwater_log::{MemDisk, ReadMode};
 use headwater_metadata::Partition as Registration;
-use headwater_records::{BatchOptions, Codec, Compression};
+use headwater_records::{BatchOptions, Codec, Compression, Scratch, batches};
 use headwater_storage::housekeeping;
-use headwater_storage::partition::{Acks, FetchBound, ProduceOptions, ReadRequest, sample};
+use headwater_storage::partition::{
+    Acks, FetchBound, PartitionSettings, ProduceOptions, ReadRequest, sample,
+};
 
 use crate::keys::{ALL, ON, Store, of_producer};
 use crate::support::{Node, batch, fetch, records, with_node, with_one};
@@ -35,6 +37,27 @@ impl Store {
     fn fetched(&self, bound: FetchBound) -> Vec<i64> {
         let read = self.1.read(&ReadRequest { bound, ..fetch(0) }, None);
         records(&read).into_iter().filter(|it| it.2.starts_with("value")).map(|it| it.0).collect()
+    }
+
+    /// The versions that the log's marks keep of a key, and whether each is an erasure.
+    fn kept(&self, key: &str) -> Vec<(u64, bool)> {
+        let (mut from, end) = self.1.extent();
+        let mut kept = Vec::new();
+        while from < end {
+            let slice = self.1.read(&fetch(from.0), None).slice.unwrap();
+            let mut bytes = vec![0; slice.len as usize];
+            slice.file.read_at(&mut bytes, slice.position).unwrap();
+            for batch in batches(&bytes).map(Result::unwrap) {
+                for record in batch.records(&mut Scratch::new(), &mut Vec::new(), 0).unwrap() {
+                    if let Some(Mark::Versions(versions)) = Mark::of(&record.unwrap()) {
+                        kept.extend(versions);
+                    }
+                }
+                from = batch.next_offset();
+            }
+        }
+        kept.retain(|it| it.key == KeyHash::of(key.as_bytes()));
+        kept.iter().map(|it| (it.version, it.is_erased)).collect()
     }
 
     async fn wait_for_removal(&self, mark: i64) {
@@ -78,7 +101,7 @@ fn a_mark_hides_the_records_at_once_and_stops_stale_writers() {
         store.write("ada").await;
         assert_eq!(
             store.status("ada").await,
-            KeyStatus { version: 3, records: 3, erased_at: None }
+            KeyStatus { version: 3, records: 3, erased_at: None, is_known: true }
         );
         assert_eq!(store.erase("eve", None).await, Err(NO_RECORDS));
         assert_eq!(store.erase("ada", Some(2)).await, Err(CHANGED));
@@ -228,6 +251,66 @@ fn an_erased_key_stays_closed_after_its_mark_is_deleted_and_small_segments_are_m
 
         let message = store.refusal(&format!("{ANN}3")).await.message.unwrap();
         assert!(message.contains("is 2. The key was erased."), "{message}");
+    });
+}
+
+#[test]
+fn the_last_erasure_outlives_its_mark_although_the_key_has_begun_again() {
+    with_one(&[ON], |one| async move {
+        let store = Store::of(&one);
+        store.write("ada").await;
+        store.erase("ada", None).await.unwrap();
+        store.write("ada@3").await;
+        store.erase("ada", None).await.unwrap();
+        let again = store.write("ada@5").await;
+
+        store.delete(again).await.unwrap();
+        assert_eq!(store.kept("ada"), [(4, true)]);
+        assert_eq!(store.history("ada", ALL), format!("5: {again}@5"));
+        for _ in 0..3 {
+            store.delete(-1).await.unwrap();
+            assert_eq!(store.kept("ada"), [(5, false), (4, true)]);
+            store.lose_index().await;
+            assert_eq!(store.status("ada").await.erased_at, None);
+        }
+        store.write("ada").await;
+        assert_eq!(store.status("ada").await.version, 6);
+    });
+}
+
+#[test]
+fn deleted_records_without_a_version_are_erased() {
+    with_node(&[], |mut node| async move {
+        let store = Store(node.runtime.clone(), node.create_topic(&[ON]).await);
+        let _syncs = housekeeping::spawn_lazy_syncs(&node.storage);
+        let _tasks = node.storage.spawn_tasks(&node.storage.config());
+        let disk = &*store.1.directory().disk.clone();
+        let keys = ["deleted.early", "deleted.later", "only.aborted"];
+
+        let enabled = PartitionSettings::clone(&store.1.settings());
+        store.1.configure(sample::settings(&[("retention.ms", "-1")]));
+        store.write(keys[0]).await;
+        store.delete(-1).await.unwrap();
+        store.write(keys[1]).await;
+        assert_eq!(files_with(disk, "", keys[0]).len(), 1);
+
+        // The index cannot list what was deleted before the setting, so all of that is removed.
+        store.1.configure(enabled);
+        store.wait_for_removal(0).await;
+        assert_eq!(files_with(disk, "", keys[0]), [""; 0]);
+
+        store.transact(1, 0, keys[2]).await.unwrap();
+        store.end(1, false).await;
+        for _ in 0..2 {
+            store.delete(-1).await.unwrap();
+        }
+        for key in &keys[1..] {
+            assert_eq!(files_with(disk, "", key).len(), 1, "{key}");
+            assert_eq!(store.history(key, ALL), "0:");
+            store.wait_for_removal(store.erase(key, Some(0)).await.unwrap()).await;
+            assert_eq!(files_with(disk, "", key), [""; 0], "{key}");
+        }
+        assert_eq!(store.erase("nobody", None).await, Err(NO_RECORDS));
     });
 }
 

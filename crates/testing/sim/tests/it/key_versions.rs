@@ -26,8 +26,8 @@ fn each_keys_history_is_linearizable() {
     assert!(counts.failovers > count && counts.erased > count, "{counts:?}");
 }
 
-/// Searches for a seed that violates an invariant of the keys with the bug, and none without it.
-fn finds(bug: PlantedBug, fault: Fault) {
+/// Searches for a seed that violates an invariant with this prefix with the bug, and none without it.
+fn finds(bug: PlantedBug, fault: Fault, prefix: &str) {
     let play = |seed, planted| {
         let run = |seed| {
             run_key_versions(seed, |plan| {
@@ -38,7 +38,7 @@ fn finds(bug: PlantedBug, fault: Fault) {
         run_caught(seed, run).violations
     };
     let found = (0..SEARCH).find(|seed| {
-        play(*seed, bug).iter().any(|it| it.invariant.starts_with("key_"))
+        play(*seed, bug).iter().any(|it| it.invariant.starts_with(prefix))
             && play(*seed, PlantedBug::Nothing).is_empty()
     });
     println!("{bug:?}: seed {found:?}");
@@ -47,10 +47,15 @@ fn finds(bug: PlantedBug, fault: Fault) {
 
 #[test]
 fn a_check_against_an_index_that_lags() {
-    finds(PlantedBug::StaleKeyVersions, Fault::Kill);
+    finds(PlantedBug::StaleKeyVersions, Fault::Kill, "key_");
 }
 
 #[test]
 fn an_index_that_ignores_a_truncation() {
-    finds(PlantedBug::KeyVersionsOutliveTruncation, Fault::Isolation);
+    finds(PlantedBug::KeyVersionsOutliveTruncation, Fault::Isolation, "key_");
+}
+
+#[test]
+fn an_erasure_that_skips_the_active_segment() {
+    finds(PlantedBug::ErasureSkipsActiveSegment, Fault::Kill, "key_erasure_removes");
 }

@@ -100,7 +100,7 @@ impl Partition {
         if let Some(offset) = status.erased_at {
             return Ok(offset);
         }
-        if status.is_unknown() {
+        if !status.is_known {
             return Err(requests::NO_RECORDS);
         }
         if self.known_marks().is_some_and(|(it, _)| it.pending.marks().len() >= MAX_PENDING) {

@@ -2,8 +2,10 @@
 //!
 //! The leader reads the records before the new log start, and appends marks with the versions that
 //! are nowhere else. Only when the marks are committed does it move the log start, which its
-//! followers adopt. So every replica, backup and mirror has each version somewhere in its log.
+//! followers adopt. So every replica, backup and mirror has each version somewhere in its log. The
+//! same holds for the last erasure of each key.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -87,7 +89,10 @@ impl Partition {
                 _ if !may_continue => return Err(ErrorCode::RequestTimedOut),
                 Ok(Step::Wait) | Err(Unusable::Behind) => runtime.sleep(PAUSE).await,
                 Ok(Step::Append(versions, epoch, end)) => {
-                    for versions in versions.chunks(self.keys_per_mark()) {
+                    // A key can have both a version and an erasure, but is only once in a mark.
+                    let kinds = versions.chunk_by(|a, b| a.is_erased == b.is_erased);
+                    let size = self.keys_per_mark();
+                    for versions in Vec::from_iter(kinds.flat_map(|it| it.chunks(size))) {
                         let mark = Mark::Versions(versions.to_vec());
                         self.append_mark(runtime, &mark, None)
                             .made()
@@ -145,14 +150,17 @@ impl Partition {
         let keys = keys_in(&bytes, from..end, scratch);
         let keys = Vec::from_iter(keys.map_err(|_| Unusable::Failed(ErrorCode::CorruptMessage))?);
 
-        let mut versions = Vec::new();
+        let mut versions = BTreeMap::new();
         for keys in keys.chunks(KEYS_PER_LOCK) {
             let slot = &mut *lock(&self.keys.slot);
             let index = self.current_index(slot, scratch)?;
-            let held = keys.iter().map(|(key, offset)| index.version_held_at(*key, *offset));
-            let held: Result<Vec<_>, _> = held.filter_map(Result::transpose).collect();
-            versions.extend(held.map_err(|error| self.index_failed(slot, &error))?);
+            let held = keys.iter().map(|(key, offset)| index.versions_held_at(*key, *offset));
+            let held: Result<Vec<_>, _> = held.collect();
+            for kept in held.map_err(|error| self.index_failed(slot, &error))?.concat() {
+                let highest = versions.entry((kept.is_erased, kept.key)).or_insert(kept);
+                highest.version = highest.version.max(kept.version);
+            }
         }
-        Ok(Step::Append(versions, epoch, end))
+        Ok(Step::Append(versions.into_values().collect(), epoch, end))
     }
 }
