@@ -73,6 +73,7 @@ pub(super) const ROWS: &[Row] = &[
             "base",
             "protocol",
             "records",
+            "key-marks",
             "log",
             "raft",
             "metadata",

@@ -426,6 +426,7 @@ pub(super) const ROWS: &[Row] = &[
             "text",
             "base",
             "records",
+            "key-marks",
             "streams-formats",
             "connect-data",
             "table-repair",
@@ -496,6 +497,7 @@ pub(super) const ROWS: &[Row] = &[
         folder: "crates/services/query",
         ours: &[
             "base",
+            "key-marks",
             "postgres-port",
             "schema",
             "sql",

@@ -22,7 +22,7 @@ use crate::broker::Broker;
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The checks that an erasure and its preview share. A key that is erased already passes them, so
-/// that its progress can be followed.
+/// that its progress can be followed. So does an unknown one, whose erasure fails anyway.
 async fn check(
     broker: &Broker,
     (topic, index): (&str, i32),
@@ -30,7 +30,7 @@ async fn check(
     deadline: Tick,
 ) -> Result<KeyStatus, ErrorCode> {
     let status = broker.partition(topic, index)?.key_status(&broker.runtime, key, deadline).await?;
-    if status.erased_at.is_none() {
+    if status.is_known && status.erased_at.is_none() {
         delete_protection::check_deletion(&broker.image(), topic).map_err(|_| PROTECTED)?;
     }
     Ok(status)

@@ -57,7 +57,7 @@ impl Partition {
             reported.map_err(|_| ErrorCode::NotLeaderOrFollower)??;
         }
 
-        let is_needed = status.erased_at.is_none();
+        let is_needed = status.is_known && status.erased_at.is_none();
         if is_needed && self.settings.load().topic.headwater_copy {
             return Err(requests::COPY);
         }
