@@ -2,7 +2,7 @@
 //! lacks the fields that have default values.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use headwater_base::key_versions;
 use headwater_client::Uuid;
@@ -10,6 +10,7 @@ use headwater_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType,
     CommittedOffset, PatternType, ResourcePattern,
 };
+use headwater_key_marks::KeyHash;
 use serde::{Deserialize, Serialize};
 
 use super::Losses;
@@ -261,6 +262,9 @@ pub(crate) struct RecordFile {
     /// `sha256`.
     #[serde(skip)]
     pub verified_crcs: OnceLock<Vec<u32>>,
+    /// Set by a restore: for each erased key, the offset before which its records are ignored.
+    #[serde(skip)]
+    pub erased_before: Option<Arc<BTreeMap<KeyHash, i64>>>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -19,6 +19,7 @@ mod copy;
 mod damage;
 mod deliveries;
 mod directory;
+mod erasures;
 mod exact;
 mod hashed_file;
 mod history;

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::contents::Contents;
 use super::directory::{BackupDirectory, file_path};
+use super::erasures::omit_erased;
 use super::manifest::{Manifest, Partition, Settings, Topic};
 use super::saved_state::SavedState;
 use super::versions::{doubt, was_replaced};
@@ -193,6 +194,14 @@ impl Selection {
         defaults: &Settings,
         now_ms: i64,
     ) -> Result<()> {
+        // An earlier state may lack the setting for key versions.
+        for topic in &mut self.topics {
+            let erased = omit_erased(directory, manifest, topic, options.skips_damaged)?;
+            self.notes.extend((erased > 0).then(|| {
+                format!("{} omits {} of erased keys.", topic.name, things(erased, "record"))
+            }));
+        }
+
         self.state = SavedState::choose(directory, manifest, options, &mut self.topics)?;
         self.notes.append(&mut self.state.notes);
 

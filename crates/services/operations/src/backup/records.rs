@@ -4,12 +4,16 @@
 //! producer information. All other batches are *packed*: merged into large zstd batches without a
 //! leader epoch.
 
+use std::collections::BTreeMap;
 use std::io::{BufWriter, Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use headwater_base::LeaderEpoch;
-use headwater_records::copy::{CopyBuffer, MAX_DECOMPRESSED_BYTES, write_without_producer};
+use headwater_key_marks::KeyHash;
+use headwater_records::copy::{
+    CopyBuffer, MAX_DECOMPRESSED_BYTES, rebuild, write_without_producer,
+};
 use headwater_records::{
     BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, RecordsError,
     Scratch, TimestampType, batches,
@@ -212,9 +216,13 @@ pub(super) struct CopiedBatch {
 
 impl RecordReader {
     pub(super) fn open(directory: &Path, file: &RecordFile) -> Result<Self> {
+        let (path, mut bytes) = (file_path(directory, file), read_checked(directory, file)?);
+        if let Some(ends) = &file.erased_before {
+            bytes = without_erased(&path, &bytes, ends)?;
+        }
         Ok(Self {
-            path: file_path(directory, file),
-            bytes: read_checked(directory, file)?,
+            path,
+            bytes,
             position: 0,
             end_offset: file.end_offset.unwrap_or(i64::MAX),
             unpacked_codec: if file.keeps_codecs { Codec::None } else { Codec::Lz4 },
@@ -298,6 +306,25 @@ impl RecordReader {
             is_last: later.is_some(),
         }))
     }
+}
+
+/// A file's batches without the records that each of these keys has before its offset.
+fn without_erased(path: &Path, bytes: &[u8], ends: &BTreeMap<KeyHash, i64>) -> Result<Vec<u8>> {
+    let stays = |record: &Record<'_>| {
+        let end = record.key.and_then(|key| ends.get(&KeyHash::of(key)));
+        end.is_none_or(|end| record.offset.0 >= *end)
+    };
+
+    let (mut kept, mut position, mut decoder) = (Vec::new(), 0, Decoder::default());
+    while let Some(batch) = advance(path, bytes, &mut position)? {
+        let invalid = |error| damaged(path, error);
+        if decoder.records(&batch).map_err(invalid)?.iter().all(stays) {
+            kept.extend_from_slice(batch.bytes());
+        } else {
+            kept.append(&mut rebuild(&batch, &stays).map_err(invalid)?);
+        }
+    }
+    Ok(kept)
 }
 
 fn advance<'a>(
