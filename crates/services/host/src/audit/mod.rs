@@ -2,10 +2,12 @@
 //!
 //! The host records authentications, every 403, and every request whose method can change
 //! something, unless its service has [exempted](crate::Context::exempt_from_audit) it or its
-//! response has another [`Effect`]. It records no body, query or error message, because these can have secrets.
+//! response has another [`Effect`]. It records no body, query or error message, because these can
+//! have secrets, and no record's key.
 
 mod writer;
 
+use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
@@ -172,7 +174,7 @@ impl AuditedRequest {
             auditor: auditor.clone(),
             user: user.to_owned(),
             method: method.clone(),
-            path: decoded(path),
+            path: decoded(&without_key(path)),
             is_change: !method.is_safe() && !is_exempt(),
             status: StatusCode::INTERNAL_SERVER_ERROR,
             effect: None,
@@ -195,6 +197,16 @@ impl AuditedRequest {
         if let Some(name) = location.and_then(|url| url.to_str().ok()?.rsplit('/').next()) {
             self.detail = format!("created {}", decoded(name));
         }
+    }
+}
+
+/// A request's path for any log. The key in `…/topics/NAME/keys/KEY` can be personal data, which no
+/// erasure would remove there. Such a path can reach any service by mistake.
+pub(crate) fn without_key(path: &str) -> Cow<'_, str> {
+    let segments = Vec::from_iter(path.split('/'));
+    match segments.windows(4).position(|it| matches!(it, ["topics", _, "keys", _])) {
+        Some(start) => format!("{}/[hidden]", segments[..start + 3].join("/")).into(),
+        None => path.into(),
     }
 }
 

@@ -22,7 +22,7 @@ use super::delivery::Abandoned;
 use super::guards;
 use super::revocation::Credentials;
 use super::routes::{HEALTH, Mount, Routes};
-use crate::audit::{AuditedRequest, Auditor, Category, Event, Outcome};
+use crate::audit::{AuditedRequest, Auditor, Category, Event, Outcome, without_key};
 use crate::authentication::claimed_user;
 use crate::caller::Caller;
 use crate::config::Config;
@@ -137,7 +137,9 @@ impl Handler {
         }
 
         self.common.metrics.record(service, status, start.elapsed());
-        tracing::debug!(service, %method, path = uri.path(), status = status.as_u16(), "request");
+        tracing::debug!(
+            service, %method, path = &*without_key(uri.path()), status = status.as_u16(), "request"
+        );
         response
     }
 

@@ -48,6 +48,8 @@ fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
     platform.expect(200, "admin", &create_stream("orders", "orders"));
     platform.expect(201, "admin", &create_file_sink("orders"));
     platform.expect(403, "ann", "GET /connect/connectors/file/config?secret=t0ken");
+    platform.expect(403, "ann", "GET /rest/topics/orders/keys/t0ken");
+    platform.request("admin", "DELETE /rest/v3/clusters/c/topics/orders/keys/t0ken/t0ken");
     platform.expect(403, "ann", "DROP STREAM orders;");
     platform.expect(401, "t0ken", "GET /registry/subjects");
     platform.allow("ann", "--operation All --cluster");
@@ -74,6 +76,8 @@ fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
         "sql|User:ann|denied|DROP|STREAM ORDERS|",
         "connect|User:admin|success|PUT|/connectors/file/config|created file|",
         "connect|User:ann|denied|GET|/connectors/file/config|",
+        "rest|User:ann|denied|GET|/topics/orders/keys/[hidden]|",
+        "|DELETE|/v3/clusters/c/topics/orders/keys/[hidden]|",
     ]);
     for text in [PASSWORD, "t0ken", "Produce", "Fetch", "/subjects/a-value|"] {
         assert!(!log.contains(text), "{text} in {log}");
