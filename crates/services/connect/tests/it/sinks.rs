@@ -79,6 +79,29 @@ fn an_outage_or_a_bad_record_in_a_put_repeats_no_record_and_no_dead_letter() {
 }
 
 #[test]
+fn the_marks_of_a_topic_with_key_versions_are_not_delivered() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
+    let hash = "8839251e19f21bbf80715c9aa867f310";
+    let empty = || Record { value: None, ..Record::new("t", "").with_partition(0) };
+
+    produce(&broker, "t", &["a"]);
+    for record in [
+        empty().with_header("headwater-erased", hash),
+        empty().with_header("headwater-erased", hash).with_key(format!("headwater-erased:{hash}")),
+        Record::new("t", "b").with_partition(0).with_header("headwater-erased", hash),
+        empty().with_header("headwater-versions", format!("{hash}=3!")),
+    ] {
+        block_on(producer.send(record)).unwrap();
+    }
+
+    worker.put_sink("marks", "t", json!({}));
+    eventually(|| worker.first_offset("marks"), json!({"kafka_offset": 5}));
+    assert_eq!(stored("marks"), ["a", "b"]);
+}
+
+#[test]
 fn a_recreated_topic_is_read_from_its_start_and_deleted_records_are_counted() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));

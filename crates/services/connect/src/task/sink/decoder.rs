@@ -14,6 +14,7 @@ use headwater_connect_data::{Header, Record, Result, Value};
 use headwater_connector_api::gaps::{Gap, GapSubject, kinds};
 use headwater_connector_api::{Context, Partition};
 use headwater_host::platform::provisioning::{FORMER_KEY_HEADER, OWNER};
+use headwater_key_marks::Mark;
 
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
@@ -81,13 +82,16 @@ impl Decoder {
         self
     }
 
-    /// Deserializes and transforms a record; `None` if a transform drops it, or if it is a tombstone
-    /// that deletes no row.
+    /// Deserializes and transforms a record; `None` if a transform drops it, if it is a tombstone
+    /// that deletes no row, or if it is a broker's [`Mark`] and so no data.
     pub(in crate::task) async fn decode(
         &mut self,
         topic: &Arc<str>,
         consumed: &ConsumedRecord<'_>,
     ) -> std::result::Result<Option<Record>, StageError> {
+        if Mark::of_parts(consumed.key(), consumed.value(), consumed.headers()).is_some() {
+            return Ok(None);
+        }
         let is_marked = || consumed.headers().any(|(name, _)| name == FORMER_KEY_HEADER.as_bytes());
         if self.skips_former_keys && consumed.value().is_none() && is_marked() {
             return Ok(None);
