@@ -107,6 +107,21 @@ impl TableCopy {
         Version { parts, progress: Arc::new(self.progress.clone()), home: Arc::clone(&self.home) }
     }
 
+    /// Passes the key and the record of each row of the latest state to `visit`.
+    pub fn for_each_row(&self, mut visit: impl FnMut(&[u8], &[u8])) -> Result<()> {
+        let runs = self.on_disk.iter().chain(&self.in_memory).map(|part| &part.run);
+        let (mut versions, mut last_key) = (Cursors::seek(runs, &[], false)?, None::<Vec<u8>>);
+        while let Some(cursor) = versions.current() {
+            let (entry, record) = cursor.with_record()?;
+            if !entry.is_deletion && last_key.as_deref() != Some(entry.key) {
+                visit(entry.key, record);
+            }
+            entry.key.clone_into(last_key.get_or_insert_default());
+            versions.step()?;
+        }
+        Ok(())
+    }
+
     /// The next offset to read.
     pub fn position(&self) -> i64 {
         self.progress.position

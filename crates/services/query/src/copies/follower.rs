@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
 use tokio::time::{Instant, sleep};
 
+use super::erasures::{Erasures, erased_by};
 use super::history::{RecentEnds, first_recent_offsets};
 use super::placement::Placement;
 use super::tail::{Fetched, Tail, partition_of};
@@ -219,9 +220,29 @@ async fn describe(server: &Arc<Server>, local: &LocalCopy) -> Result<Log> {
     Ok(Log { id, partitions: partitions.collect(), listed_at_ms })
 }
 
-fn changes(keys: &RowKeys, placement: &mut Option<Placement>, it: &Fetched) -> Result<Changes> {
+fn changes(
+    (keys, placement): (&RowKeys, &mut Option<Placement>),
+    (local, part): (&LocalCopy, &Part),
+    it: &Fetched,
+) -> Result<Changes> {
+    let erasures = Erasures::of(it, part.erased_before);
+    // A deletion would show only from the next cut on, which a quiet table never gets.
+    if !erasures.is_empty() && !local.cuts.token.is_empty() {
+        return Err(Interruption::Outdated("a key of its topic has been erased"));
+    }
+    let erased_rows = erasures.rows_in(&part.copy)?;
+
     let (mut changes, mut key, mut copied) = (Changes::default(), Vec::new(), Vec::new());
     for record in it.records.iter().map(|record| record.to_input()) {
+        if record.is_mark() || erasures.cover(&record) {
+            match erased_rows.get(&record.offset) {
+                Some(row) => changes.push(record.offset, row, None),
+                // As a record, it could be a later version of those in the gaps that it has left.
+                None if record.offset < part.erased_before && erased_by(&record).is_some() => {}
+                None => changes.skip(record.offset),
+            }
+            continue;
+        }
         if let Some((placement, key)) = placement.as_mut().zip(record.key)
             && !placement.add(it.partition, key)
         {
@@ -257,6 +278,8 @@ struct Follower<'a> {
 /// The copy of one partition.
 struct Part {
     copy: TableCopy,
+    /// The erasures before this offset precede the build, so their records were never read.
+    erased_before: i64,
     recent_ends: RecentEnds,
     merge: Option<JoinHandle<std::result::Result<Merged, Error>>>,
 }
@@ -304,7 +327,8 @@ async fn follow(
         let mut recent_ends = RecentEnds::default();
         recent_ends.add(server, log.listed_at_ms, stable_end);
         starts.push((partition_of(&table.topic, index), copy.position()));
-        parts.push(Part { copy, recent_ends, merge: None });
+        let erased_before = if copy.position() == start { stable_end } else { 0 };
+        parts.push(Part { copy, erased_before, recent_ends, merge: None });
     }
 
     let host = QueryHost::new(server, "copy", server.context.own_authorization()).as_host();
@@ -336,9 +360,9 @@ async fn follow(
             if fetched.position > copy.position() {
                 follower.require_tombstones(copy)?;
                 block_in_place(|| -> Result<()> {
-                    let changes = changes(&keys, &mut placement, &fetched)?;
-                    let copy = &mut follower.parts[fetched.partition].copy;
-                    Ok(copy.append(changes, fetched.position, fetched.stable_end)?)
+                    let part = &mut follower.parts[fetched.partition];
+                    let changes = changes((&keys, &mut placement), (local, &*part), &fetched)?;
+                    Ok(part.copy.append(changes, fetched.position, fetched.stable_end)?)
                 })?;
             }
         }

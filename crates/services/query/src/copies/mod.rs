@@ -5,6 +5,7 @@
 //! topic as the services' principal, so a query must have checked its caller's rights before.
 
 mod directory;
+mod erasures;
 mod follower;
 mod history;
 mod placement;

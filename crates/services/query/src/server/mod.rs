@@ -73,6 +73,9 @@ pub(crate) struct Server {
     pub transient: TransientQueries,
     /// By topic, the estimated rows of a large table, with the time of that estimate.
     pub row_estimates: Mutex<BTreeMap<String, (Instant, i64)>>,
+    /// By the topic of a SOURCE table, until when its setting is known, and whether it has key
+    /// versions.
+    pub key_versions: Mutex<BTreeMap<String, (Instant, bool)>>,
     pub placers: Placers,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
@@ -119,6 +122,7 @@ impl Server {
             unwritten_tables: Mutex::default(),
             transient: TransientQueries::new(context.settings()),
             row_estimates: Mutex::default(),
+            key_versions: Mutex::default(),
             placers: Placers::default(),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),

@@ -8,6 +8,20 @@ use crate::failure::Result;
 use crate::server::Call;
 use crate::topics::offsets::Range;
 
+pub(super) fn event_store(call: &Call) -> Result<EventStore> {
+    let clients = call.reading_clients();
+    Ok(clients.cached(|| clients.config()?.event_store().client_id("headwater-sql").build())?)
+}
+
+/// Whether a read by key has failed because the topic has no key versions or has misplaced keys, or
+/// because the key is too long.
+pub(super) fn needs_scan(error: &headwater_client::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::Api(ErrorCode::InvalidRequest | ErrorCode::PolicyViolation) | ErrorKind::Config
+    )
+}
+
 /// Returns the records that a scan of the same ranges would find for the key.
 pub(super) struct KeyRead<'a> {
     store: EventStore,
@@ -29,24 +43,12 @@ impl<'a> KeyRead<'a> {
         let [input] = &select.inputs[..] else { return Ok(None) };
         let Some(key) = input.bounds.only_key(&input.source) else { return Ok(None) };
 
-        let clients = call.reading_clients();
-        let store = clients
-            .cached(|| clients.config()?.event_store().client_id("headwater-sql").build())?;
-        let topic = &input.source.topic;
+        let (store, topic) = (event_store(call)?, &input.source.topic);
         match store.read_page(topic, &key, KeyStart::Version(0)).await {
             Ok(page) => {
                 Ok(Some(KeyRead { store, topic, key, ranges, first: Some(page), next: None }))
             }
-            // The topic has no key versions or has misplaced keys, or the key is too long.
-            Err(error)
-                if matches!(
-                    error.kind(),
-                    ErrorKind::Api(ErrorCode::InvalidRequest | ErrorCode::PolicyViolation)
-                        | ErrorKind::Config
-                ) =>
-            {
-                Ok(None)
-            }
+            Err(error) if needs_scan(&error) => Ok(None),
             Err(error) => Err(error.into()),
         }
     }

@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use super::by_key::KeyRead;
 use super::copied::CopyRead;
 use super::decode::ParallelDecoder;
+use super::erased_rows;
 use super::one_state::{self, PinnedStates};
 use super::pull::Table;
 use super::pull::index::IndexRead;
@@ -133,7 +134,13 @@ impl Read {
         if let Some(table) = Table::of(call, state, &source.name)
             .filter(|_| query.is_some_and(|query| !query.paused) && !input.reads_positions)
         {
-            if let Some(records) = table.find(call, input).await {
+            let found = match table.find(call, input).await {
+                Some(records) if query.is_some_and(|it| it.plan.sink.is_none()) => {
+                    erased_rows::confirm(call, &source.topic, records).await?
+                }
+                found => found,
+            };
+            if let Some(records) = found {
                 return Ok(Read::Found(records));
             } else if let Some(scan) = &input.index
                 && let Some(read) = IndexRead::open(call, &table, scan, &host.as_host()).await?

@@ -8,6 +8,7 @@ mod by_key;
 mod copied;
 mod current_rows;
 mod decode;
+mod erased_rows;
 mod history;
 mod one_state;
 mod pinned;

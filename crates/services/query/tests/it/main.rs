@@ -10,6 +10,7 @@ mod compaction;
 mod connectors;
 mod copies;
 mod damaged_topics;
+mod erasures;
 mod event_time;
 mod freshness;
 mod grants;
