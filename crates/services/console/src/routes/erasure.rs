@@ -8,7 +8,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
 use headwater_key_marks::requests::{CHANGED, NO_RECORDS};
-use headwater_operations::erasure::Plan;
+use headwater_operations::erasure::{Plan, Spelling};
 
 use super::sql::require_no_owner;
 use crate::api::*;
@@ -37,13 +37,22 @@ async fn run<T: Send + 'static>(
     })
 }
 
-async fn plan(call: &Call, topic: &str, key: &str) -> Result<Plan> {
+/// The plan for exactly this key, and a line if another spelling of it has records.
+async fn plan(call: &Call, topic: &str, key: &str) -> Result<(Plan, Option<String>)> {
     call.kafka.require(&call.kafka.topic(topic).await?, AclOperation::Delete)?;
     let key =
         BASE64_STANDARD.decode(key).map_err(|_| ApiError::invalid("The key is not Base64."))?;
     let name = topic.to_owned();
-    run(call, topic, async move |admin: &Admin| Plan::new(admin, &name, &key, STEP_TIMEOUT).await)
-        .await
+    let find = async move |admin: &Admin| {
+        let mut plans = Plan::of_spellings(admin, &name, &key, STEP_TIMEOUT).await?;
+        let other = plans.pop_if(|it| it.spelling != Spelling::Given);
+        let plan = match plans.pop() {
+            Some(plan) => plan,
+            None => Plan::new(admin, &name, &key, STEP_TIMEOUT).await?,
+        };
+        Ok((plan, other.and_then(|it| it.remainder())))
+    };
+    run(call, topic, find).await
 }
 
 fn amount_of(plan: &Plan) -> Option<String> {
@@ -55,7 +64,7 @@ pub(super) async fn preview(
     Path(topic): Path<String>,
     Json(KeyToErase { key }): Json<KeyToErase>,
 ) -> Result<Json<ErasurePreview>> {
-    let plan = plan(&call, &topic, &key).await?;
+    let (plan, remainder) = plan(&call, &topic, &key).await?;
     let (version, amount) = (Int64(plan.status.version.cast_signed()), amount_of(&plan));
 
     let report = call.report().await.ok();
@@ -63,7 +72,8 @@ pub(super) async fn preview(
     let has_all_jobs =
         report.is_some_and(|it| !it.is_partial && it.services.iter().all(|it| it.error.is_none()));
     let list = async move |admin: &Admin| Ok(plan.unreached(admin, &jobs, has_all_jobs).await);
-    Ok(Json(ErasurePreview { version, amount, unreached: call.kafka.run(list).await? }))
+    let unreached = remainder.into_iter().chain(call.kafka.run(list).await?).collect();
+    Ok(Json(ErasurePreview { version, amount, unreached }))
 }
 
 pub(super) async fn erase(
@@ -71,7 +81,7 @@ pub(super) async fn erase(
     Path(topic): Path<String>,
     Json(EraseKey { key, version }): Json<EraseKey>,
 ) -> Result<Json<Erasure>> {
-    let plan = plan(&call, &topic, &key).await?;
+    let (plan, remainder) = plan(&call, &topic, &key).await?;
     require_no_owner(&call, &topic).await?;
     let version = u64::try_from(version.0).ok().filter(|it| *it < i64::MAX as u64);
     let version = version.ok_or_else(|| ApiError::invalid("No key has this version."))?;
@@ -89,5 +99,6 @@ pub(super) async fn erase(
     // The key is erased now, whatever becomes of this step.
     let wait = async move |admin: &Admin| Ok(erased.wait(admin, mark, STEP_TIMEOUT).await);
     let progress = call.kafka.run(wait).await.unwrap_or_default();
-    Ok(Json(Erasure { amount, is_complete: progress.is_complete(), progress: progress.describe() }))
+    let sentences = Vec::from_iter([progress.describe()].into_iter().chain(remainder));
+    Ok(Json(Erasure { amount, is_complete: progress.is_complete(), progress: sentences.join(" ") }))
 }

@@ -14,8 +14,7 @@ use crate::groups;
 const GROUPS_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// A cluster has no record of these, because they read it as any consumer does.
-const BACKUPS: &str =
-    "Backups from before the erasure. A restore of a later one erases the key again.";
+const BACKUPS: &str = "Backups keep the records. After their next run, a restore leaves them out.";
 const MIRRORS: &str = "Mirrors in other clusters, unless they have the same setting and copy the \
                        erasure's mark, as an exact mirror does.";
 
@@ -66,8 +65,8 @@ fn readers_of(topic: &str, jobs: &[Job]) -> Vec<String> {
         let outputs = job.outputs.iter().chain(&job.dead_letter_topic).map(String::as_str);
         let outputs = Vec::from_iter(outputs);
         lines.push(match &outputs[..] {
-            [] => format!("What the {} has written.", job.subject),
-            _ => format!("What the {} has written, such as {}.", job.subject, outputs.join(", ")),
+            [] => format!("What the {} has stored.", job.subject),
+            _ => format!("What the {} has stored, such as {}.", job.subject, outputs.join(", ")),
         });
         topics.extend(outputs);
     }
@@ -103,8 +102,8 @@ mod tests {
         assert_eq!(
             readers_of("accounts", &jobs),
             [
-                "What the query TOTALS has written, such as accounts, totals.",
-                "What the connector lake has written."
+                "What the query TOTALS has stored, such as accounts, totals.",
+                "What the connector lake has stored."
             ]
         );
     }

@@ -40,7 +40,43 @@ pub struct Plan {
     pub topic: String,
     pub partition: i32,
     pub status: KeyStatus,
+    pub spelling: Spelling,
     key: KeyHash,
+}
+
+/// How a key relates to the one that the user has given. The REST Proxy's JSON format and many
+/// serializers write a text with quotes, which makes it another key with the same meaning.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Spelling {
+    Given,
+    /// The given text as a JSON string.
+    Quoted,
+    /// The text in the given JSON string.
+    Unquoted,
+}
+
+impl Spelling {
+    /// A key, and the other one that has the same meaning.
+    #[must_use]
+    pub fn all_of(key: &[u8]) -> Vec<(Self, Vec<u8>)> {
+        let other = match serde_json::from_slice::<String>(key) {
+            Ok(text) => Some((Self::Unquoted, text.into_bytes())),
+            Err(_) => str::from_utf8(key)
+                .ok()
+                .map(|text| (Self::Quoted, serde_json::Value::from(text).to_string().into_bytes())),
+        };
+        [(Self::Given, key.to_vec())].into_iter().chain(other).collect()
+    }
+
+    /// What a sentence adds about a key with this spelling.
+    #[must_use]
+    pub fn clause(self) -> &'static str {
+        match self {
+            Self::Given => "",
+            Self::Quoted => ", where the key is a JSON string with quotes",
+            Self::Unquoted => ", where the key has no quotes",
+        }
+    }
 }
 
 /// How far the replicas are with an erasure.
@@ -119,7 +155,48 @@ impl Plan {
             });
         let checked = others.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect::<()>().await;
         checked.map_err(|error| explain(error, topic))?;
-        Ok(Self { topic: topic.to_owned(), partition, status, key })
+        Ok(Self { topic: topic.to_owned(), partition, status, spelling: Spelling::Given, key })
+    }
+
+    /// As [`Plan::new`], for each spelling of the key that the topic knows.
+    ///
+    /// # Errors
+    /// As [`Plan::new`]. [`requests::NO_RECORDS`] means that it knows none.
+    pub async fn of_spellings(
+        admin: &Admin,
+        topic: &str,
+        key: &[u8],
+        timeout: Duration,
+    ) -> Result<Vec<Self>> {
+        let mut plans = Vec::new();
+        for (spelling, key) in Spelling::all_of(key) {
+            match Self::new(admin, topic, &key, timeout).await {
+                Err(error) if error.is(requests::NO_RECORDS) => {}
+                plan => plans.push(Self { spelling, ..plan? }),
+            }
+        }
+        if plans.is_empty() {
+            return Err(explain(Error::api(requests::NO_RECORDS, None), topic));
+        }
+        Ok(plans)
+    }
+
+    /// The records with their place, such as `3 records in partition 0 of accounts`.
+    #[must_use]
+    pub fn records(&self) -> String {
+        let Self { topic, partition, spelling, .. } = self;
+        let amount = match self.status.records {
+            0 => "the remains of deleted records".to_owned(),
+            _ => self.amount(),
+        };
+        format!("{amount} in partition {partition} of {topic}{}", spelling.clause())
+    }
+
+    /// Names the records of a spelling that is not erased with the given key.
+    #[must_use]
+    pub fn remainder(&self) -> Option<String> {
+        let line = || format!("Another key has {}. Erase that one too.", self.records());
+        self.status.erased_at.is_none().then(line)
     }
 
     /// The number of records with its noun, such as `3 records`.

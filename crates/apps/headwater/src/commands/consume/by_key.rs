@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::io;
 
 use headwater_client::config::Properties;
-use headwater_client::shared::{BaseConfig, ClientThread, KeyStart};
-use headwater_client::{ErrorCode, Runtime};
+use headwater_client::shared::{BaseConfig, ClientThread, EventStore, KeyHistory, KeyStart};
+use headwater_client::{Batch, ErrorCode, Runtime};
 
 use super::output::Output;
 use super::{Lines, Reader};
@@ -21,7 +21,8 @@ impl Reader<'_> {
     ) -> Result<bool, Failure> {
         let arguments = self.arguments;
         let (topics, selected) = (arguments.topics(), &arguments.selection);
-        let (Some(key), [topic]) = (self.selection.key.clone(), &topics[..]) else {
+        let keys = self.selection.keys.clone();
+        let ([_, ..], [topic]) = (&keys[..], &topics[..]) else {
             return Ok(false);
         };
         if arguments.follow || selected.offset.is_some() || !selected.partitions.is_empty() {
@@ -34,13 +35,32 @@ impl Reader<'_> {
             Some(1) if !self.selection.has_further_conditions() => KeyStart::Last,
             _ => KeyStart::Version(self.selection.from_version),
         };
-        let mut page = match store.read_batch(topic, &key, start).await {
-            // The topic has no key versions, or has keys in other partitions than their own.
-            Err(error) if error.is(ErrorCode::InvalidRequest) => return Ok(false),
-            Err(error) if error.is(ErrorCode::PolicyViolation) => return Ok(false),
-            page => page?,
-        };
+        let mut pages = Vec::new();
+        for key in &keys {
+            match store.read_batch(topic, key, start).await {
+                // The topic has no key versions, or has keys in other partitions than their own.
+                Err(error) if error.is(ErrorCode::InvalidRequest) => return Ok(false),
+                Err(error) if error.is(ErrorCode::PolicyViolation) => return Ok(false),
+                page => pages.push(page?),
+            }
+        }
 
+        for (key, page) in keys.iter().zip(pages) {
+            self.print_history(&store, (topic, key), page).await?;
+        }
+        self.warn_of_omissions();
+        Ok(true)
+    }
+
+    /// Prints the records of one key, from its first page on.
+    async fn print_history(
+        &mut self,
+        store: &EventStore,
+        (topic, key): (&str, &[u8]),
+        mut page: KeyHistory<Batch>,
+    ) -> Result<(), Failure> {
+        let arguments = self.arguments;
+        let selected = &arguments.selection;
         let mut output = Output::new(io::stdout(), false);
         // With `--tail`, the last pages and their selected offsets wait for the end.
         let mut pending = VecDeque::new();
@@ -69,12 +89,10 @@ impl Reader<'_> {
             }
 
             match page.next.filter(|_| self.left > 0) {
-                Some(next) => page = store.read_batch(topic, &key, next).await?,
-                None => break,
+                Some(next) => page = store.read_batch(topic, key, next).await?,
+                None => return Ok(()),
             }
         }
-        self.warn_of_omissions();
-        Ok(true)
     }
 }
 

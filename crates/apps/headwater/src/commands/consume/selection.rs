@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use headwater_base::key_versions;
 use headwater_client::ConsumedRecord;
 use headwater_filter::{Data, Filter, Record};
+use headwater_operations::erasure::Spelling;
 use headwater_serdes::Part;
 use headwater_topic_profile::{encodes_integer, integer_key};
 
@@ -47,7 +48,7 @@ pub struct SelectionArguments {
     /// them without a scan.
     #[arg(long, conflicts_with = "group")]
     pub key: Option<String>,
-    /// How --key is encoded. Default: text.
+    /// How --key is encoded. Default: as text or as a JSON string.
     #[arg(long, value_enum, ignore_case = true, requires = "key", value_name = "FORMAT")]
     pub key_format: Option<KeyEncoding>,
     /// With --key, only records with this version or a later one.
@@ -61,7 +62,8 @@ const TYPE_CHECKS: u32 = 100;
 pub struct Selection {
     pub since_ms: Option<i64>,
     pub until_ms: Option<i64>,
-    pub key: Option<Vec<u8>>,
+    /// The spellings of `--key`; none without it.
+    pub keys: Vec<Vec<u8>>,
     pub from_version: u64,
     filter: Filter,
     decoder: Decoder,
@@ -78,11 +80,18 @@ impl Selection {
         decoder: Decoder,
         now_ms: i64,
     ) -> Result<Self, Failure> {
-        let encoding = arguments.key_format.unwrap_or(KeyEncoding::Text);
+        let keys = match (&arguments.key, arguments.key_format) {
+            (None, _) => Vec::new(),
+            (Some(key), Some(encoding)) => vec![encoding.encode(key.as_bytes())?],
+            (Some(key), None) => {
+                let spellings = Spelling::all_of(key.as_bytes()).into_iter();
+                spellings.filter(|(it, _)| *it != Spelling::Unquoted).map(|(_, it)| it).collect()
+            }
+        };
         Ok(Self {
             since_ms: time::of_flag("--since", arguments.since.as_deref(), now_ms)?,
             until_ms: time::of_flag("--until", arguments.until.as_deref(), now_ms)?,
-            key: arguments.key.as_ref().map(|it| encoding.encode(it.as_bytes())).transpose()?,
+            keys,
             from_version: arguments.from_version.unwrap_or(0),
             filter: Filter::parse(arguments.filter.as_deref().unwrap_or_default())
                 .map_err(|error| Failure::about("--filter", error))?,
@@ -115,7 +124,7 @@ impl Selection {
     }
 
     pub fn is_of_key(&self) -> bool {
-        self.key.is_some() || matches!(self.filter, Filter::Key(_))
+        !self.keys.is_empty() || matches!(self.filter, Filter::Key(_))
     }
 
     /// Whether a record with the selected key and version can still be left out.
@@ -129,7 +138,7 @@ impl Selection {
             let (_, value) = record.headers().filter(|(it, _)| *it == name).last()?;
             key_versions::parse_version(value?)
         };
-        self.key.as_deref().is_none_or(|key| record.key() == Some(key))
+        (self.keys.is_empty() || self.keys.iter().any(|key| record.key() == Some(&key[..])))
             && (self.from_version == 0 || version() >= Some(self.from_version))
     }
 

@@ -4,6 +4,7 @@
 use std::fs::File;
 use std::io::{BufRead, Seek as _, SeekFrom};
 
+use headwater_base::key_versions;
 use headwater_client::admin::NewTopic;
 use headwater_client::{ErrorCode, Record};
 use headwater_export::{Mode, SchemaTranslator};
@@ -16,6 +17,7 @@ use headwater_import::{
 use super::ProduceArguments;
 use super::conventions::Conventions;
 use super::input::{self, Stdin, about_input};
+use super::marks::{self, ExportedMarks};
 use super::writer::Writer;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
@@ -46,6 +48,7 @@ pub async fn run<'a>(
         translator: None,
         partitions: ExportedPartitions::default(),
         sizes: ExportedSizes::default(),
+        marks: ExportedMarks::default(),
         oldest_ms: None,
         conventions,
         exported_settings: None,
@@ -74,6 +77,7 @@ pub async fn run<'a>(
         import.read_ahead(file, Pass::Check).await?;
         import.check_topic().await?;
         import.check_retention().await?;
+        import.check_marks().await?;
         import.warn_of_moving_keys().await?;
         needs_registration = import.translator.as_ref().is_some_and(|it| it.changes_registry());
     }
@@ -109,6 +113,7 @@ struct Import<'a, 'w> {
     translator: Option<SchemaTranslator>,
     partitions: ExportedPartitions,
     sizes: ExportedSizes,
+    marks: ExportedMarks,
     oldest_ms: Option<i64>,
     conventions: Conventions<'a>,
     exported_settings: Option<Settings>,
@@ -195,6 +200,9 @@ impl Import<'_, '_> {
             if self.exported_settings.is_none() {
                 self.exported_settings = importer.topic_settings().cloned();
             }
+            self.marks.add(&record);
+        } else if self.marks.have_erased(&record) {
+            return Ok(());
         }
 
         if let Some(translator) = &mut self.translator {
@@ -211,10 +219,43 @@ impl Import<'_, '_> {
         }
 
         if pass == Pass::Write {
-            let (line, record) = (record.line, self.to_produce(record));
+            self.write(record).await?;
+        }
+        Ok(())
+    }
+
+    async fn write(&mut self, imported: headwater_import::Record) -> Result<(), Failure> {
+        let (line, exported) = (imported.line, imported.partition);
+        let record = self.to_produce(imported);
+        let mark = marks::mark_of(record.key.as_deref(), record.value.as_deref(), &record.headers);
+        let Some(mark) = mark.filter(|_| self.arguments.schema.repartition) else {
+            return self.conventions.send(self.writer, line, record).await;
+        };
+
+        let record = marks::as_kept_version(record, &mark);
+        let (partition, old_count) =
+            exported.zip(self.partitions.declared_count()).unwrap_or((0, 1));
+        for heir in marks::heirs(partition, old_count, self.writer.partition_count(0).await?) {
+            let record = Record { partition: Some(heir), ..record.clone() };
             self.conventions.send(self.writer, line, record).await?;
         }
         Ok(())
+    }
+
+    /// Refuses a topic that would refuse the export's marks. A new one gets the setting at the end.
+    async fn check_marks(&mut self) -> Result<(), Failure> {
+        let (topic, setting) = (self.arguments.topic.name(), key_versions::SETTING);
+        if !self.marks.has_any
+            || !key_versions::is_enabled(self.writer.settings().await?.get(setting))
+        {
+            return Ok(());
+        }
+        let problem = format!(
+            "The export has the marks of erased or deleted keys, which {topic} refuses. Run \
+             `headwater topics config {topic} {setting}=false` before the import, and set it to \
+             true afterwards."
+        );
+        self.writer.refuse(problem).await
     }
 
     /// Whether the exported partitions fit the topic; `None` if the records do not keep them.

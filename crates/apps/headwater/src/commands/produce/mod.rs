@@ -4,6 +4,7 @@ mod conventions;
 mod import;
 mod input;
 mod keys;
+pub mod marks;
 mod mistakes;
 mod schema;
 mod writer;

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use headwater_base::key_versions;
 use headwater_client::admin::NewTopic;
 use headwater_client::config::{ClientConfig, Properties};
 use headwater_client::{Admin, Error, ErrorCode, ErrorKind, Producer, Record, Runtime};
@@ -124,13 +125,15 @@ impl<'a> Writer<'a> {
         if settings.is_empty() {
             return Ok(());
         }
+        let missing =
+            settings.iter().filter_map(|(name, it)| Some(format!("{name}={}", it.as_ref()?)));
+        let missing = Vec::from_iter(missing).join(" ");
         let outcome = self
             .administer(async |admin| topic::configure(admin, self.topic, settings).await)
             .await;
         outcome.map_err(|failure| {
             Failure(format!(
-                "{failure}\nAll records were written, but the settings \
-                 message.timestamp.* are missing."
+                "{failure}\nAll records were written, but these settings are missing: {missing}"
             ))
         })
     }
@@ -164,22 +167,29 @@ impl<'a> Writer<'a> {
     }
 
     /// Creates the topic, and returns the broker's answer. The settings that would refuse or
-    /// replace old timestamps are left to [`Self::finish`].
+    /// replace old timestamps, or refuse marks and gaps in versions, are left to [`Self::finish`].
     pub async fn create_topic(
         &mut self,
         mut topic: NewTopic,
     ) -> Result<Result<(), Error>, Failure> {
-        let deferred =
-            topic.configs.extract_if(.., |(name, _)| name.starts_with("message.timestamp."));
-        let deferred = deferred.collect();
+        let deferred = topic.configs.extract_if(.., |(name, value)| {
+            name.starts_with("message.timestamp.")
+                || name == key_versions::SETTING && key_versions::is_enabled(value.as_deref())
+        });
+        let deferred = Vec::from_iter(deferred);
 
         let create = async |admin: &Admin| Ok(admin.create_topics(vec![topic], false).await?);
         let (_, outcome) = self.administer(create).await?.swap_remove(0);
         if outcome.is_ok() {
             self.has_created_topic = true;
-            self.deferred_settings = deferred;
+            self.deferred_settings.extend(deferred);
         }
         Ok(outcome.map(drop))
+    }
+
+    /// Leaves a setting to [`Self::finish`].
+    pub fn defer(&mut self, name: &str, value: String) {
+        self.deferred_settings.push((name.to_owned(), Some(value)));
     }
 
     /// The topic's settings; none if it does not exist or the user may not read them.

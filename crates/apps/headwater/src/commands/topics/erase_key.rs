@@ -3,8 +3,11 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use futures_util::future::join_all;
+use headwater_base::Offset;
+use headwater_client::Admin;
 use headwater_operations::Observer as _;
-use headwater_operations::erasure::{Plan, Progress};
+use headwater_operations::erasure::{Plan, Progress, Spelling};
 use serde_json::json;
 
 use super::context::Context;
@@ -21,7 +24,7 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(70);
 #[derive(Debug, clap::Args)]
 pub struct EraseKeyArguments {
     name: String,
-    /// The key.
+    /// The key. A text is also erased as a JSON string, which has quotes.
     #[arg(allow_negative_numbers = true)]
     key: String,
     /// How the key is encoded. A key with a schema needs its bytes, as `hex`.
@@ -46,38 +49,45 @@ impl EraseKeyArguments {
         topic::describe(admin, name).await?;
         context.require_no_owner(name, &self.force).await?;
 
-        let plan = async { Plan::new(admin, name, &key, LEADER_TIMEOUT).await.map_err(refusal) };
-        let plan = context.watch(name)?.run(plan).await?;
-        let mut reporter = Reporter::new(context.format);
-        let records = format!("{} in partition {} of {name}", plan.amount(), plan.partition);
+        let plans =
+            async { Plan::of_spellings(admin, name, &key, LEADER_TIMEOUT).await.map_err(refusal) };
+        let mut plans = context.watch(name)?.run(plans).await?;
+        let is_text = self.key_format == KeyEncoding::Text;
+        let other = plans.pop_if(|it| match it.spelling {
+            Spelling::Given => false,
+            Spelling::Quoted => !is_text,
+            Spelling::Unquoted => true,
+        });
+        let remainder = other.and_then(|it| it.remainder());
+        let Some(first) = plans.first() else {
+            let refusal = format!("The topic {name} has no record with this key.");
+            return Err(Failure(Vec::from_iter([refusal].into_iter().chain(remainder)).join(" ")));
+        };
 
-        let mut mark = plan.status.erased_at;
-        if mark.is_some() {
-            reporter.say("The key's records are erased already.");
-        } else if self.execute {
-            mark = Some(plan.erase(admin, None, LEADER_TIMEOUT).await.map_err(refusal)?);
-            reporter.say(&format!("Erased {records}. No reader gets them any more."));
-        } else {
-            reporter.say(&format!("This erases {records}, up to version {}.", plan.status.version));
+        let (mut reporter, mut marks) = (Reporter::new(context.format), Vec::new());
+        for plan in &plans {
+            marks.extend(self.erase(admin, plan, &mut reporter).await?);
         }
 
-        let unreached = self.unreached(context, &plan).await;
+        let unreached = self.unreached(context, first).await;
+        let unreached = Vec::from_iter(remainder.into_iter().chain(unreached));
         reporter.say("An erasure does not reach:");
         unreached.iter().for_each(|line| reporter.say(&format!("- {line}")));
 
         let timeout = Duration::from_secs(if self.execute { self.timeout_s.into() } else { 0 });
-        let progress = match mark {
-            Some(mark) => Some(plan.wait(admin, mark, timeout).await),
-            None => None,
-        };
+        let is_erased = marks.len() == plans.len();
+        let waits = plans.iter().zip(marks).map(|(plan, mark)| plan.wait(admin, mark, timeout));
+        let all = if is_erased { join_all(waits).await } else { Vec::new() };
+        let progress = all.into_iter().min_by_key(Progress::is_complete);
+
         let is_complete = progress.as_ref().is_some_and(Progress::is_complete);
         if context.format == OutputFormat::Json {
             let Progress { done, working, down } = progress.clone().unwrap_or_default();
             reporter.json(&json!({
                 "topic": name,
-                "partition": plan.partition,
-                "records": plan.status.records,
-                "erased": mark.is_some(),
+                "partition": first.partition,
+                "records": plans.iter().map(|plan| plan.status.records).sum::<u64>(),
+                "erased": is_erased,
                 "complete": is_complete,
                 "brokers": { "done": done, "working": working, "down": down },
                 "unreached": unreached,
@@ -95,6 +105,25 @@ impl EraseKeyArguments {
             }
         }
         Ok(ExitCode::SUCCESS)
+    }
+
+    /// Erases one spelling of the key, or shows its preview. Returns the offset of its mark.
+    async fn erase(
+        &self,
+        admin: &Admin,
+        plan: &Plan,
+        reporter: &mut Reporter,
+    ) -> Result<Option<Offset>, Failure> {
+        let (records, mut mark) = (plan.records(), plan.status.erased_at);
+        if mark.is_some() {
+            reporter.say(&format!("The records are erased already{}.", plan.spelling.clause()));
+        } else if self.execute {
+            mark = Some(plan.erase(admin, None, LEADER_TIMEOUT).await.map_err(refusal)?);
+            reporter.say(&format!("Erased {records}. No reader gets them any more."));
+        } else {
+            reporter.say(&format!("This erases {records}, up to version {}.", plan.status.version));
+        }
+        Ok(mark)
     }
 
     async fn unreached(&self, context: &Context<'_>, plan: &Plan) -> Vec<String> {

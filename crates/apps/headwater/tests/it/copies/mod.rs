@@ -1,6 +1,7 @@
 //! `mirror`, `backup` and `restore` between two nodes.
 
 mod backup;
+mod erasures;
 mod exact;
 mod fillers;
 mod history;

@@ -71,6 +71,28 @@ fn every_manual_write_follows_the_partitioner_and_a_deletion_reaches_every_parti
 }
 
 #[test]
+fn an_erasure_names_the_queries_and_the_spelling_that_it_does_not_reach() {
+    let cluster = Cluster::start();
+    cluster.0.ok("topics create t:1 -c headwater.key.versions=true");
+    cluster.produce("t --key-separator =", "ada={\"n\":1}\n\"ada\"={\"n\":2}");
+    cluster.sql(
+        "CREATE SOURCE TABLE t (k STRING PRIMARY KEY, n INT) WITH (KAFKA_TOPIC='t', \
+         VALUE_FORMAT='JSON'); \
+         CREATE MATERIALIZED VIEW sums AS SELECT k, SUM(n) AS n FROM t GROUP BY k; \
+         CREATE MATERIALIZED VIEW large AS SELECT k, n FROM sums WHERE n > 0;",
+    );
+
+    let preview = cluster.0.until("topics erase-key t ada", "What the query LARGE has stored");
+    for line in ["What the query CST_T", "What the query SUMS has stored, such as SUMS."] {
+        assert!(preview.contains(line), "{preview}");
+    }
+
+    // The console erases exactly the key of a record.
+    let (_, preview) = cluster.http("POST", "/api/topics/t/erasure-preview", r#"{"key":"YWRh"}"#);
+    assert!(preview.contains("Another key has 1 record in partition 0 of t"), "{preview}");
+}
+
+#[test]
 fn a_key_keeps_its_partition_after_another_client_has_written_many_records() {
     let cluster = Cluster::start();
     cluster.0.ok("topics create t:6");
