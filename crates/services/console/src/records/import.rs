@@ -2,12 +2,14 @@
 
 use std::collections::HashMap;
 
+use headwater_base::key_versions::{self, SETTING};
 use headwater_client::Record;
 use headwater_export::SchemaTranslator;
 use headwater_import::{
     CellTypes, ColumnTypes, DecimalSeparator, ExportedPartitions, Format, Importer, KeySource,
     Options, PartitionFit, RegisteredSchema, retention_refusal,
 };
+use headwater_key_marks::Mark;
 use headwater_schema::Frame;
 use headwater_serdes::block_on;
 
@@ -103,6 +105,8 @@ impl Import {
         }
 
         warnings.extend(self.check_retention(&records)?);
+        let (keeps_partitions, warning) = self.fit_partitions(&records);
+        self.check_marks(&records, keeps_partitions)?;
 
         let preview = records.iter().take(PREVIEWED_RECORDS).map(|it| self.preview(it)).collect();
         if let Some(translator) = &mut self.translator {
@@ -119,7 +123,6 @@ impl Import {
             warnings.extend(shown.map(ToString::to_string));
         }
 
-        let (keeps_partitions, warning) = self.fit_partitions(&records);
         warnings.extend(warning);
         let to_produce = |record: headwater_import::Record| Record {
             topic: String::new(),
@@ -153,6 +156,27 @@ impl Import {
             }
             warning => Ok(warning),
         }
+    }
+
+    /// Refuses marks that the topic would refuse, or that would be separated from their keys.
+    fn check_marks(
+        &self,
+        records: &[headwater_import::Record],
+        keeps_partitions: bool,
+    ) -> Result<()> {
+        let is_mark = |it: &headwater_import::Record| {
+            let headers = it.headers.iter().map(|(name, it)| (name.as_bytes(), it.as_deref()));
+            Mark::of_parts(it.key.as_deref(), it.value.as_deref(), headers).is_some()
+        };
+        let has_versions =
+            key_versions::is_enabled(self.topic_settings.get(SETTING).map(String::as_str));
+        if (has_versions || !keeps_partitions) && records.iter().any(is_mark) {
+            return Err(ApiError::invalid(
+                "The file has the marks of erased or deleted keys. Import it with `headwater \
+                 produce TOPIC --input-format export`.",
+            ));
+        }
+        Ok(())
     }
 
     fn options(&self) -> Options {

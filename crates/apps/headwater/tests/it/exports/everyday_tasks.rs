@@ -9,7 +9,7 @@ use headwater_client::producer::TransactionalProducer;
 use headwater_topic_profile::Partitioner;
 use serde_json::{Value, json};
 
-use super::Cluster;
+use super::{Cluster, Reader};
 use crate::membership::{User, ended, succeeded};
 use crate::operations::on_terminal;
 
@@ -90,6 +90,10 @@ fn an_erasure_names_the_queries_and_the_spelling_that_it_does_not_reach() {
     // The console erases exactly the key of a record.
     let (_, preview) = cluster.http("POST", "/api/topics/t/erasure-preview", r#"{"key":"YWRh"}"#);
     assert!(preview.contains("Another key has 1 record in partition 0 of t"), "{preview}");
+
+    cluster.0.ok("topics erase-key t ada --execute");
+    let (is_ok, output) = cluster.import(Reader::Console, "t", &cluster.0.ok("consume t --export"));
+    assert!(!is_ok && output.contains("--input-format export"), "{output}");
 }
 
 #[test]
