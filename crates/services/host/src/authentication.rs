@@ -194,7 +194,7 @@ impl Authenticator {
             Duration::from_millis(u64::try_from(expiry_ms).unwrap_or(0)).saturating_sub(now)
         });
 
-        let mut caller = Caller::authenticated(name, clients);
+        let mut caller = Caller::authenticated(name, clients).with_expiry(time_ms("exp"));
         if let Some((claims, claim)) = claims.as_ref().zip(self.groups_claim.as_ref()) {
             let groups = claims.groups(claim).into_iter().flatten().map(str::to_owned).collect();
             // A time in the future would make this token newer than all later ones.

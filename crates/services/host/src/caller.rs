@@ -47,6 +47,7 @@ pub struct Caller {
     name: Option<Arc<str>>,
     groups: Arc<[String]>,
     groups_issued_ms: Option<i64>,
+    expires_at_ms: Option<i64>,
     is_scram_user: bool,
     clients: Clients,
     auditor: Auditor,
@@ -58,6 +59,7 @@ impl Caller {
             name: None,
             groups: Arc::default(),
             groups_issued_ms: None,
+            expires_at_ms: None,
             is_scram_user: false,
             clients,
             auditor: Auditor::default(),
@@ -70,6 +72,10 @@ impl Caller {
 
     pub(crate) fn with_groups(self, groups: Arc<[String]>, issued_ms: i64) -> Self {
         Self { groups, groups_issued_ms: Some(issued_ms), ..self }
+    }
+
+    pub(crate) fn with_expiry(self, expires_at_ms: Option<i64>) -> Self {
+        Self { expires_at_ms, ..self }
     }
 
     pub(crate) fn with_mechanism(self, mechanism: SaslMechanism) -> Self {
@@ -96,6 +102,12 @@ impl Caller {
     #[must_use]
     pub fn groups_issued_ms(&self) -> Option<i64> {
         self.groups_issued_ms
+    }
+
+    /// When the caller's token expires; `None` without a token.
+    #[must_use]
+    pub fn expires_at_ms(&self) -> Option<i64> {
+        self.expires_at_ms
     }
 
     /// Whether the caller has authenticated with a SCRAM credential, which the cluster stores.
