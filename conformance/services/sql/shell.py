@@ -1,4 +1,5 @@
 """`headwater sql` in scripts and in a terminal, in front of a server that `ksql-server-start` started."""
+import csv
 import fcntl
 import os
 import pty
@@ -55,6 +56,31 @@ def deletions(url: str) -> None:
             finally:
                 shell.kill()
         must(shell.returncode == code and ending in printed, f"{form}: exit code {shell.returncode}: {printed}")
+
+
+def commits(url: str) -> None:
+    sql(url, "-e", "INSERT INTO stock VALUES ('tea', 7)")
+    query = "SUBSCRIBE (SELECT item, n FROM stock WHERE n > 0) WITH (PROGRESS)"
+    with subprocess.Popen(["timeout", "60", HEADWATER, "sql", "--url", url, "--format", "csv", "-e", query], stdout=subprocess.PIPE, text=True) as shell:
+        lines = csv.DictReader(shell.stdout or [])
+
+        def next_commit() -> list[str]:
+            changes = []
+            for line in lines:
+                if line["mz_progressed"] == "false":
+                    changes.append(f"{line['mz_diff']} {line['ITEM']} {line['N']}")
+                elif changes:
+                    return changes
+            return []
+
+        try:
+            seen = [next_commit()]
+            for count in (8, 0):
+                sql(url, "-e", f"INSERT INTO stock VALUES ('tea', {count})")
+                seen.append(next_commit())
+        finally:
+            shell.terminate()
+    must(seen == [["1 tea 7"], ["-1 tea 7", "1 tea 8"], ["-1 tea 8"]], f"{seen}")
 
 
 class Terminal:
@@ -130,5 +156,6 @@ def run(checks: Checks, broker: Broker, work: Path) -> None:
         checks.check("exit codes", exit_codes, url)
         checks.check("completion, several lines, a narrow terminal, Ctrl-C and history", terminal, url, broker, work)
         checks.check("a deleted row in each format", deletions, url)
+        checks.check("SUBSCRIBE shows old values, deletions and the end of each commit", commits, url)
     finally:
         server.close()

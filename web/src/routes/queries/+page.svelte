@@ -27,9 +27,9 @@
 
   const result = $derived(script.result)
   const first = $derived(names.data?.sources[0]?.name ?? names.data?.topics[0])
-  const examples = $derived(
-    first ? [`SELECT * FROM ${first} LIMIT 20;`, `SELECT COUNT(*) FROM ${first};`, `SELECT * FROM ${first} EMIT CHANGES;`] : [],
-  )
+  const isTable = $derived((names.data?.sources[0]?.kind ?? 'STREAM') !== 'STREAM')
+  const live = $derived(isTable ? `SUBSCRIBE ${first};` : `SELECT * FROM ${first} EMIT CHANGES;`)
+  const examples = $derived(first ? [`SELECT * FROM ${first} LIMIT 20;`, `SELECT COUNT(*) FROM ${first};`, live] : [])
 
   async function run() {
     if (!text.trim()) return
@@ -93,7 +93,10 @@
         </p>
       {:else if !script.outputs.length && !script.running && !script.outcome}
         <Empty title="Query a topic, a stream or a table">
-          <p>A SELECT reads the records that exist now. With <code>EMIT CHANGES</code> it follows new ones.</p>
+          <p>
+            A SELECT reads the records that exist now. With <code>EMIT CHANGES</code> it follows new ones, and
+            <code>SUBSCRIBE</code> follows each commit of a table or view.
+          </p>
           {#each [...examples, 'SHOW TOPICS;'] as example (example)}
             <button type="button" class="link mono" onclick={() => runExample(example)}><Text text={example} /></button>
           {/each}

@@ -32,7 +32,7 @@ export class Result {
 /** Whether closing the connection ends every statement of a script. */
 const onlyReads = (script: string) =>
   tokens(script).every(
-    ({ text }, index, all) => (index && all[index - 1].text !== ';') || /^(SELECT|WITH|SET|SHOW|PRINT|\W)$/i.test(text),
+    ({ text }, index, all) => (index && all[index - 1].text !== ';') || /^(SELECT|SUBSCRIBE|WITH|SET|SHOW|PRINT|\W)$/i.test(text),
   )
 
 export class Script {

@@ -590,6 +590,6 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
             .map(|query| spelled(&query.id, false))
             .collect(),
         functions: functions::summaries(&state.catalog).into_iter().map(|it| it.name).collect(),
-        keywords: KEYWORDS.iter().map(|keyword| (*keyword).to_owned()).collect(),
+        keywords: KEYWORDS.iter().chain(&["SUBSCRIBE"]).map(|word| (*word).to_owned()).collect(),
     })
 }
