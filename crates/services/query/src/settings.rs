@@ -16,6 +16,7 @@ pub(crate) const ROWS: &[Definition] = &[
     int("query.persistent.threads", NULL).between(1.0, 1024.0).doc("The threads that run all persistent queries of one server. By default one for each core, at most 12."),
     int("max.push.queries", is("32")).at_least(0.0).doc("The most push queries and PRINT statements at a time on one server."),
     int("max.subscriptions", is("512")).at_least(0.0).doc("The most subscriptions at a time on one server. Each over HTTP also counts against headwater.services.max.connections."),
+    int("max.subscriptions.per.token", is("16")).at_least(1.0).doc("The most streams that one token of a subscription has at a time on one server."),
     int("max.history.queries", is("4")).at_least(1.0).doc("The most queries that scan topics at a time on one server."),
     long("query.max.bytes", is("268435456")).at_least(1.0).doc("The memory for the state and the sorted rows of one push or history query."),
     long("query.max.spill.bytes", is("4294967296")).at_least(0.0).doc("The temporary disk space for each table, and for the joins, groups and sorts, that do not fit into the memory of a push or history query."),

@@ -122,9 +122,8 @@ pub(super) async fn issue_token(call: Call, body: Bytes) -> Result<Json<IssuedTo
         return Err(Failure::statement(message));
     }
 
-    let expires_at_ms = jiff::Timestamp::now().as_millisecond() + lifetime_ms;
-    let (user, groups) = (call.caller.name().to_owned(), call.caller.groups().to_vec());
-    let issuer = TokenIssuer { user, groups, expires_at_ms };
+    let issuer = TokenIssuer::new(&call.caller, lifetime_ms);
+    let expires_at_ms = issuer.expires_at_ms;
     let request = statement.request(None, Some(issuer.clone()))?;
     subscriptions::check(&call, &request, call.received_at + REQUEST_WAIT).await?;
 
@@ -143,7 +142,7 @@ fn concealed(failure: Failure) -> Failure {
     let message = match failure.code {
         _ if failure.status() == StatusCode::FORBIDDEN => return TokenIssuer::expiry(),
         POSITION_LOST => "The subscription cannot continue at its position.",
-        TOO_MANY_REQUESTS => "The client is too slow, or the server has too many subscriptions.",
+        TOO_MANY_REQUESTS => "The client is too slow, or there are too many subscriptions.",
         _ if failure.status().is_server_error() => "The server cannot follow the query at present.",
         _ => "The token's query has failed. The services' log has the reason.",
     };

@@ -87,6 +87,11 @@ impl TransientQueries {
         lock(&self.queries).len()
     }
 
+    /// The places of `max.subscriptions` that are free, without the reserve.
+    pub(crate) fn free_subscriptions(&self) -> usize {
+        self.subscription_slots.common.available_permits()
+    }
+
     fn try_acquire(
         &self,
         slots: &Slots,
@@ -114,6 +119,18 @@ impl TransientQueries {
         statement: &str,
         kind: QueryKind,
     ) -> Result<Registration> {
+        self.admit_as((call, call.caller.name()), id, skipped_records, statement, kind).await
+    }
+
+    /// Lists and counts the query as one of `user`.
+    pub(crate) async fn admit_as(
+        &self,
+        (call, user): (&Call, &str),
+        id: &str,
+        skipped_records: &Arc<AtomicU64>,
+        statement: &str,
+        kind: QueryKind,
+    ) -> Result<Registration> {
         let refusal = |code, what: &str, setting: &str| {
             let limit = call.server.context.settings().size(setting);
             Failure::new(
@@ -128,19 +145,19 @@ impl TransientQueries {
         let slot = match kind {
             QueryKind::Lookup => None,
             QueryKind::Push => {
-                let slot = self.try_acquire(&self.push_slots, kind, call.caller.name());
+                let slot = self.try_acquire(&self.push_slots, kind, user);
                 Some(slot.ok_or_else(|| {
                     refusal(TOO_MANY_PUSH_QUERIES, "push queries", "max.push.queries")
                 })?)
             }
             QueryKind::Subscription => {
-                let slot = self.try_acquire(&self.subscription_slots, kind, call.caller.name());
+                let slot = self.try_acquire(&self.subscription_slots, kind, user);
                 Some(slot.ok_or_else(|| {
                     refusal(TOO_MANY_REQUESTS, "subscriptions", "max.subscriptions")
                 })?)
             }
             QueryKind::Scan => {
-                let mut slot = self.try_acquire(&self.scan_slots, kind, call.caller.name());
+                let mut slot = self.try_acquire(&self.scan_slots, kind, user);
                 if slot.is_none() {
                     let queued = Arc::clone(&self.scan_slots.common).acquire_owned();
                     slot = tokio::time::timeout(QUEUE_TIMEOUT, queued)
@@ -154,14 +171,13 @@ impl TransientQueries {
             }
         };
 
-        let user = call.caller.name().to_owned();
         let cancel = CancellationToken::new();
         let description = Description {
             statement: statement.to_owned(),
             is_push: matches!(kind, QueryKind::Push | QueryKind::Subscription),
             skipped_records: Arc::clone(skipped_records),
             kind,
-            user,
+            user: user.to_owned(),
             cancel: cancel.clone(),
         };
         lock(&self.queries).insert(id.to_owned(), description);

@@ -4,60 +4,17 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
-use std::time::Duration;
 
-use axum::http::StatusCode;
 use headwater_sql::Collection;
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::catalog::State;
+use super::tokens::TokenIssuer;
 use crate::catalog::owners::grants::MAX_AGE;
-use crate::failure::{Failure, Result};
+use crate::failure::Result;
 use crate::health::readers::{self, Gap};
 use crate::mutex::lock;
 use crate::server::Call;
-use crate::server::access::grant_resource;
 use crate::statements::subscribe::Plan;
-
-/// The user who has obtained a token.
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct TokenIssuer {
-    pub user: String,
-    pub groups: Vec<String>,
-    pub expires_at_ms: i64,
-}
-
-impl TokenIssuer {
-    /// A token needs a grant, because a broker checks other ACLs only with the user's credentials.
-    pub(super) async fn require(
-        &self,
-        call: &Call,
-        state: &State,
-        table: &Collection,
-        max_age: Duration,
-    ) -> Result<()> {
-        let grants = call.grants(max_age).await?;
-        let allows = |it| grants.allow_user((&self.user, &self.groups), it, &table.topic);
-        if !call.server.context.authenticates() || grant_resource(state, table).is_some_and(allows)
-        {
-            return Ok(());
-        }
-        let (name, user) = (&table.name, &self.user);
-        let message =
-            format!("A token needs a GRANT SELECT on {name} for User:{user}, and no DENY.");
-        Err(Failure::http(StatusCode::FORBIDDEN, message))
-    }
-
-    pub(crate) fn time_left(&self) -> Duration {
-        let left_ms = self.expires_at_ms - jiff::Timestamp::now().as_millisecond();
-        Duration::from_millis(left_ms.max(0) as u64)
-    }
-
-    pub(crate) fn expiry() -> Failure {
-        Failure::http(StatusCode::FORBIDDEN, "The token is invalid or has expired.")
-    }
-}
 
 #[derive(Default)]
 struct Passed {
@@ -83,8 +40,8 @@ pub(super) struct Check(Arc<Passed>);
 impl Checks {
     pub(super) fn of(&self, call: &Call, issuer: Option<&TokenIssuer>, plan: &Plan) -> Check {
         let reader = match issuer {
-            Some(it) => ("token", &*it.user, &it.groups[..]),
-            None => ("login", call.caller.name(), call.caller.groups()),
+            Some(it) => (Some(it.is_scram_user), &*it.user, &it.groups[..]),
+            None => (None, call.caller.name(), call.caller.groups()),
         };
         let Collection { name, topic, .. } = &plan.input.source;
         let key = format!("{:?}", (reader, name, topic));

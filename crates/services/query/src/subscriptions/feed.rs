@@ -11,7 +11,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::audience::{Admission, Application, Audience, Floor};
 use super::position::MAX_PARTITIONS;
-use super::{stream, table_feed};
+use super::{Obstacle, cannot_follow, stream, table_feed};
 use crate::catalog::State;
 use crate::copies::{self, Origin, only_partition};
 use crate::failure::{Failure, Result};
@@ -25,18 +25,18 @@ pub(super) struct Feeds(Mutex<BTreeMap<(usize, String), mpsc::UnboundedSender<Ap
 
 /// The partitions of a relation's topic. Fails if no position can have all their offsets.
 pub(super) async fn partitions(
-    server: &Server,
+    server: &Arc<Server>,
     source: &Collection,
 ) -> Result<Vec<TopicPartition>> {
     let partitions = offsets::partitions(&server.context.clients().admin()?, &source.topic).await?;
-    match partitions.len() {
-        ..=MAX_PARTITIONS => Ok(partitions),
-        _ => Err(Failure::statement(format!(
-            "SUBSCRIBE cannot follow {}, because its topic has more than {MAX_PARTITIONS} \
-             partitions. Subscribe to a materialized view with fewer PARTITIONS.",
-            source.name
-        ))),
+    if partitions.len() > MAX_PARTITIONS {
+        return Err(cannot_follow(
+            &server.catalog().await?.current(),
+            source,
+            Obstacle::ManyPartitions,
+        ));
     }
+    Ok(partitions)
 }
 
 impl Feeds {

@@ -12,6 +12,7 @@
 //! | `audience.rs` | the subscribers of a feed, and those that wait to join it |
 //! | `groups.rs` | finds the subscribers that a change concerns, and queues it for them |
 //! | `checks.rs` | repeats the checks of a reader's right and of the relation's health |
+//! | `tokens.rs` | the user who has obtained a token, and the limits on the streams of tokens |
 //! | `keys.rs` | the secret of all servers, with which they sign positions and seal tokens |
 //! | `position.rs` | the digits of a position |
 //!
@@ -31,6 +32,7 @@ mod stream;
 mod subscriber;
 mod table;
 mod table_feed;
+mod tokens;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +40,7 @@ use std::time::Duration;
 use headwater_client::ErrorCode;
 use headwater_postgres_port::Subscribe;
 use headwater_sql::postgres::Parameter;
-use headwater_sql::{CollectionKind, DeclaredType, Field, Row};
+use headwater_sql::{Collection, CollectionKind, DeclaredType, Field, Row};
 use tokio::sync::{OnceCell, Semaphore, mpsc};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -49,11 +51,11 @@ use crate::health::readers;
 use crate::server::transient_queries::QueryKind;
 use crate::server::{Call, Server, cores};
 use crate::statements::{Session, subscribe};
-pub(crate) use checks::TokenIssuer;
 pub(crate) use keys::Keys;
-use position::Position;
+use position::{MAX_PARTITIONS, Position};
 use subscriber::Subscriber;
 pub(crate) use table::{POSITION_TYPE, leading_columns};
+pub(crate) use tokens::TokenIssuer;
 
 /// The batches that wait for a client, beyond which its subscriber waits too.
 const MAX_QUEUED_BATCHES: usize = 4;
@@ -64,6 +66,7 @@ const MAX_STREAM_READERS: usize = 8;
 struct Shared {
     feeds: feed::Feeds,
     checks: checks::Checks,
+    token_streams: tokens::Streams,
     keys: OnceCell<Keys>,
     /// Limits the threads on which subscribers catch up.
     threads: Semaphore,
@@ -72,9 +75,9 @@ struct Shared {
 
 fn shared(server: &Server) -> &Shared {
     let new = || {
-        let (feeds, checks, keys) = Default::default();
+        let (feeds, checks, token_streams, keys) = Default::default();
         let [threads, stream_readers] = [cores().max(4), MAX_STREAM_READERS].map(Semaphore::new);
-        Box::new(Shared { feeds, checks, keys, threads, stream_readers }) as _
+        Box::new(Shared { feeds, checks, token_streams, keys, threads, stream_readers }) as _
     };
     server.subscriptions.get_or_init(new).downcast_ref().expect("only this module sets it")
 }
@@ -83,6 +86,36 @@ fn position_lost() -> Failure {
     let message = "The changes after this position no longer exist, or it is one of another query \
                    or user. Subscribe again without it.";
     Failure::new(POSITION_LOST, message)
+}
+
+/// What keeps a relation's topic from being followed.
+enum Obstacle {
+    CompactedStream,
+    ManyPartitions,
+    ScatteredKeys,
+}
+
+/// Refuses a relation, and proposes a statement that follows it.
+fn cannot_follow(state: &State, source: &Collection, obstacle: Obstacle) -> Failure {
+    let too_many = format!("its topic has more than {MAX_PARTITIONS} partitions");
+    let (reason, option) = match obstacle {
+        Obstacle::CompactedStream => (
+            "compaction can remove records of this stream unnoticed",
+            ", ALLOW_INCOMPLETE_INPUT = TRUE",
+        ),
+        Obstacle::ManyPartitions => (&*too_many, ""),
+        Obstacle::ScatteredKeys => ("a key may be in several partitions of its topic", ""),
+    };
+
+    let name = state.catalog.written_name(&source.name).unwrap_or_else(|| source.name.clone());
+    let remedy = match source.window {
+        Some(_) => format!("Use a push query: SELECT * FROM {name} EMIT CHANGES"),
+        None => format!(
+            "Subscribe to a view of it: CREATE MATERIALIZED VIEW name WITH (PARTITIONS = 1{option}) \
+             AS SELECT * FROM {name}"
+        ),
+    };
+    Failure::statement(format!("SUBSCRIBE cannot follow {name}, because {reason}. {remedy}"))
 }
 
 pub(crate) async fn keys(server: &Server) -> Result<&Keys> {
@@ -111,6 +144,13 @@ pub(crate) struct Request {
     pub progress_interval: Duration,
     /// Set if the client has shown a token, and the call is therefore the services' own.
     pub issuer: Option<TokenIssuer>,
+}
+
+impl Request {
+    /// The user whose right the subscription uses.
+    fn user<'a>(&'a self, call: &'a Call) -> &'a str {
+        self.issuer.as_ref().map_or(call.caller.name(), |issuer| &issuer.user)
+    }
 }
 
 /// A part of the changes that lead to one state. All its removed rows precede its added ones.
@@ -178,9 +218,9 @@ impl Subscription {
 
         let (id, text) =
             (host.query_id.clone(), format!("SUBSCRIBE ({})", request.statement.query));
-        let queries = &call.server.transient;
+        let (queries, user) = (&call.server.transient, request.user(&call));
         let registration = queries
-            .admit(&call, &id, &host.skipped_records, &text, QueryKind::Subscription)
+            .admit_as((&call, user), &id, &host.skipped_records, &text, QueryKind::Subscription)
             .await?;
 
         let (columns, postgres_columns) = (plan.columns.clone(), plan.postgres_columns.clone());

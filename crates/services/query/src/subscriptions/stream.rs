@@ -3,6 +3,7 @@
 //! A state is the records before some offsets, so a stream needs neither a copy nor a digest.
 
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use tokio::time::Instant;
 use super::audience::Audience;
 use super::groups::byte_size;
 use super::position::Point;
-use super::{feed, position_lost};
+use super::{Obstacle, cannot_follow, feed, position_lost};
 use crate::copies::{Fetched, Tail, partition_of};
 use crate::failure::{Failure, Result};
 use crate::server::Server;
@@ -40,14 +41,14 @@ pub(super) struct Log {
 
 impl Log {
     /// Refuses a compacted topic, in which a removed record looks like a transaction marker.
-    pub(super) async fn of(server: &Server, stream: &Collection) -> Result<Log> {
+    pub(super) async fn of(server: &Arc<Server>, stream: &Collection) -> Result<Log> {
         let settings = TopicSettings::read(server, &stream.topic).await?;
         if settings.is_some_and(|it| it.has_policy("compact")) {
-            return Err(Failure::statement(format!(
-                "SUBSCRIBE cannot follow the stream {}, because compaction can remove its records \
-                 unnoticed. Subscribe to a table of its topic, or use SELECT … EMIT CHANGES.",
-                stream.name
-            )));
+            return Err(cannot_follow(
+                &server.catalog().await?.current(),
+                stream,
+                Obstacle::CompactedStream,
+            ));
         }
         feed::partitions(server, stream).await?;
 
@@ -77,7 +78,7 @@ fn copied(record: QueuedRecord<'_>) -> Vec<u8> {
 
 /// The feed of a stream, whose commits are its polls. It ends when the audience has gone.
 pub(super) async fn follow(
-    server: &Server,
+    server: &Arc<Server>,
     stream: &Collection,
     audience: &mut Audience,
 ) -> Result<()> {

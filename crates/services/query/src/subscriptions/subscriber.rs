@@ -16,9 +16,10 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::audience::Admission;
 use super::catch_up::{self, Changes};
-use super::checks::{Check, TokenIssuer};
+use super::checks::Check;
 use super::groups::Commit;
 use super::position::{Point, Position};
+use super::tokens::{CountedStream, TokenIssuer};
 use super::{Batch, Request, keys, position_lost, shared, stream};
 use crate::catalog::owners::grants::MAX_AGE;
 use crate::failure::{Failure, POSITION_LOST, Result, TOO_MANY_REQUESTS};
@@ -41,6 +42,7 @@ pub(super) struct Subscriber {
     /// Whether the client has yet to get the rows at its first position.
     needs_snapshot: bool,
     sender: mpsc::Sender<Box<Batch>>,
+    _counted: Option<CountedStream>,
 }
 
 impl Subscriber {
@@ -60,11 +62,14 @@ impl Subscriber {
             (None, Err(error)) => return Err(Failure::statement(error.message)),
         };
 
-        let issuer = request.issuer.as_ref();
-        let user = issuer.map_or(call.caller.name(), |issuer| &issuer.user);
+        let (issuer, user) = (request.issuer.as_ref(), request.user(&call));
+        let scope = digest(&SHA256, format!("{user:?} {}", plan.query.identity).as_bytes());
+        let (shared, query) = (shared(&call.server), (&*plan.input.source.topic, scope));
+        let counted = issuer.map(|it| shared.token_streams.count(&call.server, it, query));
         Ok(Subscriber {
-            check: shared(&call.server).checks.of(&call, issuer, &plan),
-            scope: digest(&SHA256, format!("{user:?} {}", plan.query.identity).as_bytes()),
+            _counted: counted.transpose()?,
+            check: shared.checks.of(&call, issuer, &plan),
+            scope,
             position,
             needs_snapshot: request.statement.sends_snapshot && request.last_position.is_none(),
             call,

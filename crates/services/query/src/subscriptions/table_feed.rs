@@ -9,6 +9,7 @@ use tokio::task::block_in_place;
 use super::audience::{Audience, Floor};
 use super::catch_up::CopiedRows;
 use super::position::Point;
+use super::{Obstacle, cannot_follow};
 use crate::catalog::State;
 use crate::copies::{self, Origin};
 use crate::failure::{Failure, Result};
@@ -134,15 +135,14 @@ impl Feed<'_> {
     }
 
     /// `None` during a build.
-    fn versions(&self) -> Result<Option<Versions>> {
+    fn versions(&self, state: &State) -> Result<Option<Versions>> {
         let name = &self.copy.table.name;
         match lock(&self.copy.status).clone() {
             Status::Ready { topic_id, versions } => Ok(Some((topic_id, versions))),
             Status::Building => Ok(None),
-            Status::Partitioned => Err(Failure::statement(format!(
-                "SUBSCRIBE cannot follow {name}, because a key may be in several partitions of its \
-                 topic. Subscribe to a materialized view of it."
-            ))),
+            Status::Partitioned => {
+                Err(cannot_follow(state, &self.copy.table, Obstacle::ScatteredKeys))
+            }
             Status::Failed(cause) => Err(Failure::unavailable(format!(
                 "This server has no copy of {name}: {}.",
                 cause.trim_end_matches('.')
@@ -152,7 +152,7 @@ impl Feed<'_> {
 
     /// Sends the next commit, and returns whether there was one.
     fn advance(&mut self, state: &State) -> Result<bool> {
-        let Some((topic_id, versions)) = self.versions()? else {
+        let Some((topic_id, versions)) = self.versions(state)? else {
             self.reset();
             return Ok(false);
         };

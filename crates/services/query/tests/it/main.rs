@@ -33,6 +33,7 @@ mod snapshots;
 mod subscribe;
 mod subscribe_events;
 mod subscribe_partitions;
+mod subscribe_tokens;
 mod subscriptions;
 mod support;
 mod table_topics;

@@ -15,6 +15,11 @@ const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule r
 /// Starts a broker with SASL and ACLs: `ann` and `bob` may read `orders`, and `ann` has further
 /// permissions on topics that begin with `ANN`.
 pub fn start_secured_broker() -> (TestBroker, Options) {
+    start_secured_broker_with(&[])
+}
+
+/// The same with further settings of the broker.
+pub fn start_secured_broker_with(settings: &[(&str, &str)]) -> (TestBroker, Options) {
     let users = format!(r#"{PLAIN} user_admin="admin" user_ann="ann" user_bob="bob";"#);
     let broker = broker()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
@@ -24,9 +29,9 @@ pub fn start_secured_broker() -> (TestBroker, Options) {
         .set("sasl.enabled.mechanisms", "PLAIN")
         .set("listener.name.sasl_plaintext.plain.sasl.jaas.config", &users)
         .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
-        .set("super.users", "User:admin;User:ANONYMOUS")
-        .start()
-        .unwrap();
+        .set("super.users", "User:admin;User:ANONYMOUS");
+    let broker = settings.iter().fold(broker, |it, (name, value)| it.set(name, value));
+    let broker = broker.start().unwrap();
 
     let mut options = options(&broker).set("headwater.services.basic.mechanisms", "PLAIN");
     let jaas = format!("{PLAIN};");

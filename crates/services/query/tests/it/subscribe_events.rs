@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::security::start_secured_broker;
 use crate::support::{Client, Fixture, ORDERS, Reply, Server, order};
 
-const STAFF: &str = "CREATE TABLE staff (id INT PRIMARY KEY, pay STRING) WITH \
+pub const STAFF: &str = "CREATE TABLE staff (id INT PRIMARY KEY, pay STRING) WITH \
                      (kafka_topic='orders_staff', format='AVRO', partitions=1);
                      INSERT INTO staff VALUES (1, '10'); INSERT INTO staff VALUES (2, 'secret');
                      CREATE MATERIALIZED VIEW pay AS SELECT id, pay FROM staff;";
@@ -167,9 +167,8 @@ fn a_script_shows_a_subscription_as_a_live_table_that_terminate_ends() {
     let client = it.server.client();
     it.run(STAFF);
     it.run("CREATE TABLE wide (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='wide', value_format='JSON');");
-    assert!(
-        client.post("/sql/script", "SUBSCRIBE wide;").text().contains("more than 200 partitions")
-    );
+    let refusal = client.post("/sql/script", "SUBSCRIBE wide;").text();
+    assert!(refusal.contains("more than 200 partitions"), "{refusal}");
 
     let mut reply = client
         .post("/sql/script", "DEFINE n = '1'; subscribe (SELECT pay FROM pay WHERE id = ${n});");

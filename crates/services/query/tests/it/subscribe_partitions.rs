@@ -42,6 +42,20 @@ fn follow(events: &mut Events<'_>, rows: &mut BTreeMap<String, i64>, expected: &
     }
 }
 
+/// Creates the view that a refusal proposes, and returns its first event.
+#[track_caller]
+fn follow_proposed_view(it: &Fixture, sql: &str) -> String {
+    let mut events = post(&it.server.client(), "", &json!({"sql": sql}));
+    let refusal = match events.status {
+        200 => std::iter::from_fn(|| events.line()).find(|it| it.contains("message")).unwrap(),
+        _ => events.text(),
+    };
+    let refusal: Value = serde_json::from_str(refusal.trim_start_matches("data: ")).unwrap();
+    let (_, statement) = refusal["message"].as_str().unwrap().rsplit_once(": ").unwrap();
+    it.run(&format!("{statement}; REFRESH MATERIALIZED VIEW name;"));
+    open(&it.server, "SUBSCRIBE name").next()
+}
+
 fn entries(numbers: std::ops::Range<i64>, partitions: i64) -> impl Iterator<Item = Record> {
     numbers.map(move |n| record("log", n % partitions, json!({"n": n, "note": "x".repeat(999)})))
 }
@@ -115,8 +129,73 @@ fn a_stream_is_refused_or_ended_where_it_could_lack_a_record() {
     assert_eq!(lenient.next(), "changes {removed:[],added:[{n:2}]}");
 
     block_on(admin.set_topic_config("log", &[("cleanup.policy", Some("compact"))])).unwrap();
-    lenient.fails_with("compaction can remove its records");
-    assert!(refusal("log").contains("compaction can remove its records"));
+    lenient.fails_with("compaction can remove records");
+    assert!(refusal("log").contains("compaction can remove records"));
+}
+
+#[test]
+fn a_compacted_stream_is_followed_through_the_view_that_its_refusal_proposes() {
+    let it = Fixture::start(&[("orders", 4)]);
+    let policy = [("cleanup.policy", Some("compact"))];
+    block_on(admin(&it.broker).set_topic_config("orders", &policy)).unwrap();
+    it.produce([order("tea", 1), Record { value: None, ..order("jam", 0) }]);
+    it.run(&ORDERS.replace("STREAM orders", "STREAM `Odd-Name`"));
+
+    let first = follow_proposed_view(&it, "SUBSCRIBE `Odd-Name`");
+    assert_eq!(first, "snapshot {removed:[],added:[{item:tea,count:1}]}");
+}
+
+#[test]
+fn each_window_of_a_table_is_a_row() {
+    let it = Fixture::start(&[("orders", 4)]);
+    let start_ms = jiff::Timestamp::now().as_second() / 60 * 60_000;
+    let sell = |item, count, second: i64| {
+        it.produce([Record { timestamp: Some(start_ms + second * 1_000), ..order(item, count) }]);
+    };
+    let create = |name: &str, window: &str| {
+        format!(
+            "CREATE TABLE {name} AS SELECT item, SUM(count) AS n FROM orders WINDOW {window} \
+             GROUP BY item;"
+        )
+    };
+    sell("tea", 1, 0);
+    sell("jam", 2, 0);
+    sell("tea", 3, 100);
+    it.run(&format!(
+        "{ORDERS} {} {} CREATE TABLE declared (item STRING PRIMARY KEY, n BIGINT) WITH \
+         (kafka_topic='MINUTES_SOLD', value_format='JSON', window_type='TUMBLING', \
+         window_size='1 MINUTE');",
+        create("minutes_sold", "TUMBLING (SIZE 1 MINUTE)"),
+        create("visits", "SESSION (1 MINUTE)")
+    ));
+
+    let rows_of = |windows: &[(i64, i64, i64)]| {
+        Vec::from_iter(windows.iter().map(|(start, end, n)| {
+            let [start, end] = [start, end].map(|second| start_ms + second * 1_000);
+            format!("item:tea,windowstart:{start},windowend:{end},n:{n}")
+        }))
+    };
+    let minutes = [&[(0, 60, 1), (60, 120, 3)][..], &[(0, 60, 5), (60, 120, 3)]];
+    let sessions = [&[(0, 0, 1), (100, 100, 3)][..], &[(0, 100, 8)]];
+    let tables = [("minutes_sold", minutes), ("declared", minutes), ("visits", sessions)];
+    let clients = tables.map(|(table, [before, after])| {
+        let query = format!("SELECT * FROM {table} WHERE item = 'tea'");
+        let (mut events, mut rows) =
+            (open(&it.server, &format!("SUBSCRIBE ({query})")), BTreeMap::new());
+        follow(&mut events, &mut rows, &rows_of(before));
+        (query, events, rows, after)
+    });
+
+    // This record joins the two sessions.
+    sell("tea", 4, 50);
+    let other = Server::open(&options(&it.broker));
+    for (query, mut events, mut rows, after) in clients {
+        follow(&mut resume(&other, &query, &events.last_id), &mut rows.clone(), &rows_of(after));
+        follow(&mut events, &mut rows, &rows_of(after));
+    }
+
+    let total = json!({"sql": "SUBSCRIBE (SELECT sum(n) FROM visits)"});
+    assert!(post(&it.server.client(), "", &total).text().contains("No view can read windows"));
 }
 
 #[test]
@@ -166,6 +245,7 @@ fn a_table_is_refused_once_a_key_may_be_in_two_partitions() {
     let own: i32 = own.trim_matches(|it: char| !it.is_ascii_digit()).parse().unwrap();
     it.produce([Record { partition: Some((own + 1) % 4), ..order("tea", 2) }]);
     events.fails_with("a key may be in several partitions");
+    assert!(follow_proposed_view(&it, "SUBSCRIBE stock").starts_with("snapshot"));
 }
 
 #[test]

@@ -28,20 +28,21 @@ impl Select {
         };
 
         let Some(view) = self.pipeline.view().filter(is_row_by_row) else {
+            let remedy = match self.pipeline.all().any(|input| input.source.window.is_some()) {
+                true => "No view can read windows, so do the rest in the client.".to_owned(),
+                false => format!(
+                    "Subscribe to a view that does the rest, and leave any parameters to the \
+                     subscription: CREATE MATERIALIZED VIEW name AS {text}"
+                ),
+            };
             return Err(refusal(format!(
                 "SUBSCRIBE can only filter and project one table, view or stream, without LIMIT \
-                 and the current time. Subscribe to a view that does the rest: CREATE \
-                 MATERIALIZED VIEW name AS {text}"
+                 and the current time. {remedy}"
             )));
         };
         let source = &self.pipeline.source;
         if !self.order.is_empty() {
             Err(refusal("The changes of a subscription have no order. Remove ORDER BY.".to_owned()))
-        } else if source.kind == CollectionKind::Table && source.window.is_some() {
-            Err(refusal(format!(
-                "SUBSCRIBE cannot follow {}, which has windows. Use SELECT … EMIT CHANGES.",
-                source.name
-            )))
         } else if source.kind == CollectionKind::Stream && source.statement.is_empty() {
             Err(refusal(format!(
                 "SUBSCRIBE cannot follow the topic {}, whose columns can change with each record. \

@@ -16,7 +16,7 @@ use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::plan::index::{IndexScan, KeyColumn, MAX_KEY_BYTES};
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
-use crate::runtime::decoder::Decoder;
+use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::source::{NULL_PRIMARY_KEY, TopicFormat, is_null_key};
 use crate::sortable;
 use crate::value::{Row, Value};
@@ -96,8 +96,8 @@ impl RowKeys {
 
     /// Everything in a table's definition on which its keys depend.
     pub fn identity(table: &Collection) -> String {
-        let Collection { topic, key_format, capture, .. } = table;
-        format!("2 {topic} {key_format:?} {:?} {capture:?}", table.fields(Part::Key))
+        let Collection { topic, key_format, window, capture, .. } = table;
+        format!("2 {topic} {key_format:?} {:?} {window:?} {capture:?}", table.fields(Part::Key))
     }
 
     /// Replaces `out` with a record's key. Returns false if the record changes no row.
@@ -105,7 +105,10 @@ impl RowKeys {
         out.clear();
         match self.usable_key(record) {
             Ok(None) => return Ok(false),
-            Ok(Some(key)) => write_usable(&key, out),
+            Ok(Some((mut key, window))) => {
+                key.extend(window.iter().flat_map(|it| [it.start, it.end]).map(Value::BigInt));
+                write_usable(&key, out);
+            }
             Err(FormatError::Invalid(_)) => {
                 out.push(UNUSABLE);
                 out.extend_from_slice(record.key.unwrap_or_default());
@@ -115,12 +118,12 @@ impl RowKeys {
         Ok(true)
     }
 
-    fn usable_key(&self, record: &InputRecord<'_>) -> Result<Option<Row>, FormatError> {
+    fn usable_key(&self, record: &InputRecord<'_>) -> Result<Option<Key>, FormatError> {
         if record.is_mark() {
             return Ok(None);
         }
 
-        let (key, _) = self.decoder.key(record)?;
+        let (key, window) = self.decoder.key(record)?;
         if let Some(migrations) = &self.migrations {
             let mut value = record.value.map(|_| Row::new());
             match migrations.check(record.offset, &key, value.as_mut()) {
@@ -130,7 +133,10 @@ impl RowKeys {
                 Verdict::Stop(reason) => return Err(FormatError::Invalid(reason)),
             }
         }
-        if is_null_key(&key) { Err(FormatError::Invalid(String::new())) } else { Ok(Some(key)) }
+        match is_null_key(&key) {
+            true => Err(FormatError::Invalid(String::new())),
+            false => Ok(Some((key, window))),
+        }
     }
 
     /// Reads the used columns of a row into `row`, which must have only NULLs. Returns false if a
@@ -167,7 +173,7 @@ impl RowKeys {
     ) -> Result<bool, FormatError> {
         let key = match self.is_stream && !record.is_mark() {
             true => Some(self.decoder.key(record)?),
-            false => self.usable_key(record)?.map(|key| (key, None)),
+            false => self.usable_key(record)?,
         };
         let Some(key) = key else { return Ok(false) };
         let dictionaries = &mut Dictionaries::default();
@@ -176,7 +182,7 @@ impl RowKeys {
 
     /// The sorted keys of the only rows that a query needs of an input, if it lists them.
     pub fn listed(input: &crate::planner::Input) -> Option<Vec<Vec<u8>>> {
-        let keys = input.bounds.keys.as_ref()?;
+        let keys = input.bounds.keys.as_ref().filter(|_| input.source.window.is_none())?;
         // The two planners have times in different units, and a double has two zeros.
         let is_ambiguous =
             |it: &Value| matches!(it, Value::Time(_) | Value::Timestamp(_) | Value::Double(_));
