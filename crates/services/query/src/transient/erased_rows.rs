@@ -17,7 +17,7 @@ use crate::topics::topic_settings::TopicSettings;
 const SETTING_LIFETIME: Duration = Duration::from_secs(1);
 /// The time for which a setting is kept that cannot be read, because the broker logs each denial.
 const DENIAL_LIFETIME: Duration = Duration::from_secs(60);
-/// Topics that nobody has asked for within this time are forgotten.
+/// A topic without a lookup within this time is forgotten.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(3_600);
 /// The most rows that are confirmed one by one.
 const MAX_CONFIRMED_ROWS: usize = 1_000;

@@ -114,7 +114,8 @@ fn copies_and_imports_keep_versions_and_erasures_with_any_number_of_partitions()
 
     // Without the setting, a topic with a mark can have the erased records too.
     node.ok("topics config t headwater.key.versions=false");
-    says(&node.exits(1, "topics copy t plain --partitions 3"), &["headwater.key.versions=true"]);
+    let refusal = node.exits(1, "topics copy t plain --partitions 3 --partitioner murmur2");
+    says(&refusal, &["headwater.key.versions=true"]);
 }
 
 #[test]
