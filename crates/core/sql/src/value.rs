@@ -104,9 +104,17 @@ impl Value {
         }
     }
 
-    /// A TIME or a TIMESTAMP in microseconds, if they fit. The infinities are the extreme numbers.
-    pub fn in_microseconds(&self) -> Option<i64> {
-        crate::format::logical::to_units(self, 1_000)
+    /// A TIME or a TIMESTAMP in a unit of at most a microsecond, if it fits. The infinities are the
+    /// extreme numbers.
+    pub fn in_units(&self, units_per_ms: i64) -> Option<i64> {
+        match self {
+            Value::Timestamp(temporal::INFINITY_MS) => Some(i64::MAX),
+            Value::Timestamp(temporal::MINUS_INFINITY_MS) => Some(i64::MIN),
+            _ => {
+                let rest = i64::from(self.micros()) * units_per_ms / 1_000;
+                self.as_i64()?.checked_mul(units_per_ms)?.checked_add(rest)
+            }
+        }
     }
 
     /// Replaces the [`micros`](Self::micros) of a TIME or a TIMESTAMP. Other values stay as they are.

@@ -127,7 +127,7 @@ fn sql_type(ty: Type) -> Result<SqlType> {
 /// milliseconds, or as text.
 fn temporal(value: &Value, ty: Type) -> Result<Value> {
     let overflow = || Error::new(state::DATETIME_FIELD_OVERFLOW, "A timestamp is out of range.");
-    let micros = || value.in_microseconds().ok_or_else(overflow);
+    let micros = || value.in_units(1_000).ok_or_else(overflow);
     Ok(match value {
         Value::String(text) => from_text(text, &sql_type(ty)?)?,
         Value::Timestamp(_) | Value::FineTimestamp(..) => Value::Timestamp(micros()?),

@@ -100,19 +100,6 @@ pub(crate) fn from_units(units: i64, units_per_ms: i64, ty: &Type) -> Outcome {
     })
 }
 
-/// The inverse of [`from_units`], for a unit of at most a microsecond. `None` if there is no such
-/// number.
-pub(crate) fn to_units(time: &Value, units_per_ms: i64) -> Option<i64> {
-    match time {
-        Value::Timestamp(INFINITY_MS) => Some(i64::MAX),
-        Value::Timestamp(MINUS_INFINITY_MS) => Some(i64::MIN),
-        _ => {
-            let rest = i64::from(time.micros()) * units_per_ms / 1_000;
-            time.as_i64()?.checked_mul(units_per_ms)?.checked_add(rest)
-        }
-    }
-}
-
 fn timestamp_as(timestamp: Value, ty: &Type) -> Outcome {
     match timestamp.as_i64() {
         // An infinite timestamp is beyond the range of dates.

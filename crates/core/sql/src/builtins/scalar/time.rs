@@ -7,8 +7,6 @@ use super::{Compiled, integer, text};
 use crate::builtins::Body::{Plain, Prepared};
 use crate::builtins::{Bound, Call, Function};
 use crate::error::ValueError;
-use crate::expr::Expr;
-use crate::expr::postgres::constant_text;
 use crate::temporal::DAY_MS;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
@@ -142,11 +140,13 @@ fn parse_timestamp(pattern: &DateTimeFormatter, zone: &Zone, args: &[Value]) -> 
 }
 
 /// Prepares PARSE_TIME or PARSE_TIMESTAMP as PostgreSQL's dialect has them, with microseconds.
-pub(crate) fn prepare_exact_parse(call: &Expr) -> Result<Bound, ValueError> {
-    let constants = Vec::from_iter(call.args.iter().map(|arg| constant_text(arg).map(Value::from)));
-    match call.ty {
-        Type::Time => Ok(Compiled::of(&constants, 1, compile_pattern)?.bind(parse_time)),
-        _ => bind_with_zone(&constants, parse_timestamp),
+pub(crate) fn prepare_exact_parse(
+    constants: &[Option<Value>],
+    result: &Type,
+) -> Result<Bound, ValueError> {
+    match result {
+        Type::Time => Ok(Compiled::of(constants, 1, compile_pattern)?.bind(parse_time)),
+        _ => bind_with_zone(constants, parse_timestamp),
     }
 }
 

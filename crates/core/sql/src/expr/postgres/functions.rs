@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use super::json_path::Answer;
 use super::powers::of_doubles;
 use super::{
-    addresses, arrays, bytea, cast, formatting, interval, is_between, is_in, json, json_path,
-    json_tree, not_null, numbers, order, powers, ranges, regexp, statistics, string, text, time,
-    uuids, zoned,
+    addresses, arrays, bytea, cast, constant_text, formatting, interval, is_between, is_in, json,
+    json_path, json_tree, not_null, numbers, order, powers, ranges, regexp, statistics, string,
+    text, time, uuids, zoned,
 };
 use crate::ast::{Arithmetic, Comparison};
 use crate::builtins::{Bound, instr, prepare_exact_parse, split_part, starts_with, text_end};
@@ -448,9 +448,14 @@ functions! {
     JsonbInZone = "JSONB IN ZONE", strict(&[], zoned::to_json);
     CollatedLike = "LIKE BY KEY", prepared(&[], order::prepare_like);
     InMilliseconds = "IN MILLISECONDS", strict(&[], time::in_milliseconds);
-    ParseExactly = "PARSE WITH PATTERN", prepared(&[], prepare_exact_parse);
+    ParseExactly = "PARSE WITH PATTERN", prepared(&[], prepare_parse);
     /// A text with the name of its collation, in the query of a stream.
     Collated = "AS COLLATED", strict(&[], |args, _| Ok(args[0].clone()));
+}
+
+fn prepare_parse(call: &Expr) -> Result<Bound, ValueError> {
+    let constants = call.args.iter().map(|arg| constant_text(arg).map(Value::from));
+    prepare_exact_parse(&Vec::from_iter(constants), &call.ty)
 }
 
 /// The value in the column of a clock operator, or its error.

@@ -41,7 +41,7 @@ pub(super) fn instant(value: &Value) -> Result<i64, ValueError> {
 
 /// Converts the time or the timestamp of a stream, which counts milliseconds.
 pub(super) fn in_microseconds(args: &[Value], ty: &Type) -> Outcome {
-    let micros = match args[0].in_microseconds() {
+    let micros = match args[0].in_units(MILLISECOND) {
         Some(infinite @ (i64::MIN | i64::MAX)) => infinite,
         finite => checked(finite)?,
     };

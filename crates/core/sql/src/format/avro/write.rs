@@ -5,7 +5,6 @@ use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 
 use super::{Layout, Member, Node};
 use crate::error::ValueError;
-use crate::format::logical::to_units;
 use crate::format::registry::Expansion;
 use crate::format::{find_field, in_field, lost_microseconds, read_json};
 use crate::types::{Field, Type};
@@ -38,7 +37,7 @@ impl Layout {
                 return Err(lost_microseconds("the topic's Avro schema"));
             }
             (Node::Integer(own, unit), ..) => {
-                let number = if *unit == 1 { value.as_i64() } else { to_units(value, *unit) };
+                let number = if *unit == 1 { value.as_i64() } else { value.in_units(*unit) };
                 write_long(
                     out,
                     number
