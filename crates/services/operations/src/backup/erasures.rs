@@ -24,7 +24,11 @@ pub(super) fn omit_erased(
     topic: &mut Topic,
     skips_damaged: bool,
 ) -> Result<u64> {
-    let is_later = |it: &&Topic| it.id == topic.id && it.version > topic.version;
+    // A topic that has been restored has another id.
+    let is_later = |it: &&Topic| match it.id == topic.id {
+        true => it.version > topic.version,
+        false => it.name == topic.name && it.last_seen_ms > topic.last_seen_ms,
+    };
     let later = Vec::from_iter(manifest.topics.iter().filter(is_later));
     // The setting stays when it is disabled.
     if later.iter().copied().chain([&*topic]).all(|it| it.setting(SETTING).is_none()) {
@@ -40,11 +44,13 @@ pub(super) fn omit_erased(
         }
 
         // A later version of the topic's backup can have other offsets.
-        let partitions = later.iter().filter_map(|it| it.partitions.get(index));
-        for file in partitions.flat_map(Partition::all_files) {
-            match for_each_record(&path, file, |record| search.add_later(record)) {
-                Err(_) if skips_damaged => {}
-                read => read?,
+        for other in &later {
+            let path = directory.of_partition(&other.id, index)?;
+            for file in other.partitions.get(index).into_iter().flat_map(Partition::all_files) {
+                match for_each_record(&path, file, |record| search.add_later(record)) {
+                    Err(_) if skips_damaged => {}
+                    read => read?,
+                }
             }
         }
         search.apply(&path, stored)?;

@@ -6,6 +6,7 @@ use std::io;
 use headwater_client::config::Properties;
 use headwater_client::shared::{BaseConfig, ClientThread, EventStore, KeyHistory, KeyStart};
 use headwater_client::{Batch, ErrorCode, Runtime};
+use headwater_key_marks::ERASED_HEADER;
 
 use super::output::Output;
 use super::{Lines, Reader};
@@ -67,7 +68,10 @@ impl Reader<'_> {
         loop {
             let mut offsets = VecDeque::new();
             for record in page.records.records() {
-                if self.selection.contains(&record).await? {
+                // An import would store the erased key that this tombstone has.
+                let is_erasure = record.value().is_none()
+                    && record.headers().any(|(name, _)| name == ERASED_HEADER.as_bytes());
+                if !(arguments.export && is_erasure) && self.selection.contains(&record).await? {
                     offsets.push_back(record.offset());
                 }
             }

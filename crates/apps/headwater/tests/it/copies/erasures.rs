@@ -3,6 +3,7 @@
 use std::io::Write as _;
 
 use super::Node;
+use super::history::this_moment;
 use crate::membership::{User, ended, says};
 
 const VERSIONS: &str = "-c headwater.key.versions=true";
@@ -67,6 +68,26 @@ fn a_restore_omits_erased_records_although_the_marks_were_deleted_between_two_ru
     node.use_first_offset("t");
     node.ok("restore saved --topic t --set headwater.key.versions=false --execute");
     assert_eq!(node.events("t"), "bob1 kim3");
+}
+
+#[test]
+fn a_restore_of_an_earlier_time_omits_what_was_erased_after_another_restore() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.ok(&format!("topics create t:1 {VERSIONS}"));
+    node.append_all("t", &[("ada", 1), ("ada", 2), ("bob", 1)]);
+    node.ok("backup saved");
+    let before = this_moment();
+
+    node.ok("topics delete t");
+    node.ok("restore saved --topic t --execute");
+    node.ok("topics erase-key t ada --execute");
+    assert!(!node.ok("consume t --key ada --export").contains("ada"));
+    node.ok("backup saved");
+
+    node.ok("topics delete t");
+    node.ok(&format!("restore saved --topic t --until {before} --execute"));
+    assert_eq!(node.events("t"), "bob1");
 }
 
 #[test]
