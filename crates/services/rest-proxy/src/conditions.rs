@@ -2,6 +2,7 @@
 //! with `headwater.key.versions=true`. Confluent's API has no conditions.
 
 use axum::http::{HeaderMap, HeaderName, header};
+use headwater_client::shared::EventStore;
 use headwater_client::{Record, RecordMetadata};
 
 use crate::call::Call;
@@ -32,6 +33,22 @@ fn expected_version(headers: &HeaderMap) -> Result<Option<u64>> {
     version.map(Some).ok_or_else(|| ErrorKind::BadRequest.with(usage))
 }
 
+/// A read prefers a key as text, and so would never show a history that begins under the same text
+/// as a JSON string.
+async fn refuse_second_history(store: &EventStore, topic: &str, key: &[u8]) -> Result<()> {
+    let Ok(text) = serde_json::from_slice::<String>(key) else { return Ok(()) };
+    // The append reports a topic without key versions, and needs no right to read.
+    match store.read_last(topic, text).await {
+        Ok(history) if history.version > 0 || !history.records.is_empty() => {
+            Err(ErrorKind::BadRequest.with(
+                "The key exists as plain text, and this format would write it with quotes, as \
+                 another key. Use the binary format, or a STRING key in v3.",
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Writes the records of a request. With a condition it writes all or fails, and also returns the
 /// key's new version.
 pub(crate) async fn produce(
@@ -42,8 +59,11 @@ pub(crate) async fn produce(
     let Some(expected) = expected_version(&call.headers)? else {
         return Ok((call.produce(topic, records).await?, None));
     };
-    let records = records.into_iter().collect::<Result<_>>()?;
-    let written = call.event_store()?.append(expected, records).await?;
+    let (store, records) = (call.event_store()?, records.into_iter().collect::<Result<Vec<_>>>()?);
+    if let (0, Some(key)) = (expected, records.first().and_then(|it| it.key.as_deref())) {
+        refuse_second_history(&store, topic, key).await?;
+    }
+    let written = store.append(expected, records).await?;
     let version = expected + written.len() as u64;
     Ok((written.into_iter().map(Ok).collect(), Some(etag(version))))
 }

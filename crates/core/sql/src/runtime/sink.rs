@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use headwater_topology::graph::Headers;
 use headwater_topology::graph::{AnyFormat, Formats};
 use headwater_topology::{
     Bytes, Field, Format, FormatError, Header, Part, RawRecord, StoreSpec, Window,
@@ -138,6 +139,14 @@ impl ExpiredResults {
             });
             host.note_warning(WarningCode::TopicRetention, &message);
         }
+    }
+}
+
+/// Removes the version of an input's key, which a topic with key versions would take as a condition.
+pub(crate) fn remove_key_version(headers: &mut Headers) {
+    let is_other = |(name, _): &&Header| name != "headwater-version";
+    if !headers.as_slice().iter().all(|it| is_other(&it)) {
+        *headers = Vec::from_iter(headers.as_slice().iter().filter(is_other).cloned()).into();
     }
 }
 

@@ -20,7 +20,7 @@ use headwater_topology::graph::{self, AnyFormat, AnyRecord, AnyTopic, Flow, Form
 use headwater_topology::{Cause, FormatError, Materialized, Topology, Window, Windowed, millis};
 
 use super::explode;
-use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits};
+use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits, remove_key_version};
 use super::source::{
     Envelope, NULL_PRIMARY_KEY, RowBuilder, TopicFormat, is_null_key, key_format, split_key,
 };
@@ -112,6 +112,7 @@ impl Plan {
                         record.key = raw.key.map(graph::Value::new);
                         record.value = raw.value.map(graph::Value::new);
                         record.timestamp = raw.timestamp;
+                        remove_key_version(&mut record.headers);
                         out.emit(record)
                     }
                     Err(error) => out.refuse(&record, Cause::Unwritable, error.to_string()),

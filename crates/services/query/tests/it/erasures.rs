@@ -115,3 +115,21 @@ fn the_copy_of_a_sources_table_loses_an_erased_row_without_a_further_cut() {
     eventually(|| connection.rows(both), "41".to_owned());
     assert!(!has_text(&bank.directory, "987654321"));
 }
+
+#[test]
+fn a_query_does_not_pass_on_the_versions_of_its_input() {
+    let it = Fixture::start(&[]);
+    for name in ["people", "moves"] {
+        let configs = [(SETTING.to_owned(), Some("true".to_owned()))].into();
+        let topic = NewTopic { partitions: Some(1), configs, ..NewTopic::new(name) };
+        block_on(admin(&it.broker).create_topic(topic)).unwrap();
+        it.run(&format!(
+            "CREATE STREAM {name} (name STRING KEY, city STRING) WITH (kafka_topic='{name}', \
+             value_format='JSON');"
+        ));
+    }
+
+    it.run("INSERT INTO moves SELECT * FROM people WHERE city = 'Lima';");
+    it.produce([person("ada", "Oslo"), person("ada", "Lima")]);
+    it.await_rows("SELECT name, city FROM moves;", r#"["ada","Lima"]"#);
+}

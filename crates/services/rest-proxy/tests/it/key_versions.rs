@@ -85,6 +85,11 @@ fn a_long_history_has_pages_and_only_the_last_has_an_etag() {
     }
     proxy.fails(&line, "", record(json!(1)), 412);
 
+    // The JSON format would begin a second history, under the key with quotes.
+    proxy.headers = vec!["If-Match: 0".to_owned()];
+    let refusal = proxy.fails("POST /topics/accounts", "json", events("a/b", &[1]), 400);
+    assert!(refusal.contains("exists as plain text"), "{refusal}");
+
     // One record that cannot be converted stops the others.
     proxy.headers = vec!["If-Match: 3".to_owned()];
     let invalid =
