@@ -18,6 +18,7 @@ CREATE TABLE kinds (id UUID, code CHAR(2), n INT, v VARCHAR(3), d NUMERIC(4, 1),
 INSERT INTO kinds VALUES (gen_random_uuid(), 'a', 1, 'abc', 1.5, '(a,1)');
 CREATE TABLE retyped (id INT PRIMARY KEY, q TEXT, n INT, ts TIMESTAMP, f INT, e TEXT, at TIMESTAMP DEFAULT '2024-01-01 00:00:00.000007');
 INSERT INTO retyped VALUES (1, '9', 3, '2024-01-01 12:00', 1, 'A'), (2, '10', 5, '2024-01-01 13:00', 0, 'a'), (3, '', 7, NULL, NULL, NULL);
+CREATE TABLE finer (id INT PRIMARY KEY, p NUMERIC(10, 4)); INSERT INTO finer VALUES (1, 1);
 CREATE TABLE rekeyed (id INT PRIMARY KEY, n INT); INSERT INTO rekeyed VALUES (9, 1), (10, 2);
 CREATE TABLE computed (id INT PRIMARY KEY, twice INT GENERATED ALWAYS AS (id * 2) STORED); INSERT INTO computed VALUES (1);
 CREATE TABLE endless (id INT PRIMARY KEY, day DATE NOT NULL, at TIMESTAMPTZ, ratio FLOAT8);
@@ -34,7 +35,7 @@ def create_view(node: Node, shop: Shop, name: str, query: str, columns: str = "m
 
 def a_url_can_have_another_spelling(node: Node, shop: Shop) -> None:
     shop.sql(SCHEMA)
-    source = f"CREATE SOURCE shop FROM {shop.url('capture')} FOR TABLES (kinds, retyped, rekeyed, computed, endless);"
+    source = f"CREATE SOURCE shop FROM {shop.url('capture')} FOR TABLES (kinds, retyped, finer, rekeyed, computed, endless);"
     shop.sql(node.advice(source))
     node.sql(f"{source} ALTER SOURCE shop SET URL {shop.url('capture').replace('postgresql:', 'postgres:')};")
 
@@ -63,6 +64,15 @@ def another_type_stops_only_the_views_that_use_the_column(node: Node, shop: Shop
 
     output = node.sql("SELECT * FROM retyped;")
     must("offset" not in output and "REFRESH" not in output, f"the former records are reported: {output}")
+
+
+def a_wider_scale_is_never_rounded(node: Node, shop: Shop) -> None:
+    node.shows("SELECT p FROM finer;", "1.0000")
+    shop.sql("ALTER TABLE finer ALTER p TYPE NUMERIC(14, 6); INSERT INTO finer VALUES (2, 0.123456)")
+    eventually(lambda: node.refuses("SELECT p FROM finer;", "REFRESH"), WAIT_S, 0.5)
+    node.refuses("SUBSCRIBE (SELECT p FROM finer);", "REFRESH")
+    node.sql("ALTER SOURCE shop REFRESH;")
+    node.shows("SELECT p FROM finer;", "0.123456")
 
 
 def a_key_gets_another_type(node: Node, shop: Shop) -> None:
@@ -141,7 +151,7 @@ def neither_a_value_nor_a_name_stops_the_source(node: Node, shop: Shop) -> None:
 
 
 STEPS = [a_url_can_have_another_spelling, unchanged_and_widened_types_stop_no_view, another_type_stops_only_the_views_that_use_the_column,
-         a_key_gets_another_type, a_formerly_generated_column_is_captured, a_column_of_a_view_cannot_return_with_another_type,
+         a_wider_scale_is_never_rounded, a_key_gets_another_type, a_formerly_generated_column_is_captured, a_column_of_a_view_cannot_return_with_another_type,
          an_unstorable_value_stops_a_sink_until_null_is_accepted, far_dates_and_the_text_of_json_are_copied, neither_a_value_nor_a_name_stops_the_source]
 
 

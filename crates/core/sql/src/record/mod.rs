@@ -25,7 +25,7 @@ use crate::value::{Row, Value};
 pub use key_rewriter::KeyRewriter;
 pub use queue::{QueuedRecord, RecordBlock, RecordQueue};
 pub use resolutions::ColumnRemoval;
-pub(crate) use row_reader::RowReader;
+pub(crate) use row_reader::{REFRESH_ADVICE, RowReader};
 pub(crate) use row_writer::{RowWriter, holds};
 
 /// Serializes rows for the topic of a source.

@@ -30,6 +30,9 @@ use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
 
+/// Ends the error for a captured row that is newer than the declaration of its table.
+pub(crate) const REFRESH_ADVICE: &str = "Run ALTER SOURCE … REFRESH.";
+
 pub(crate) struct RowReader {
     spec: FormatSpec,
     columns: Vec<Field>,
@@ -262,7 +265,7 @@ impl RowReader {
             && let Some(note @ Value::String(text)) = &row.pop()
             && offset >= captured.declared_offset
         {
-            let message = format!("{text} Run ALTER SOURCE … REFRESH.");
+            let message = format!("{text} {REFRESH_ADVICE}");
             if captured.concerns_order(note) || !self.host.skips_errors() {
                 // The record itself is valid, so it must not be skipped.
                 return Err(FormatError::Unavailable(message));
@@ -584,7 +587,12 @@ impl RowReader {
         if row.len() == self.columns.len() {
             let note = misfit.or(retyped.first().copied()).map(|index| captured.note(index));
             let mut corrections = resolution.corrections.iter().filter(|_| part == Part::Value);
-            row.extend(note.or_else(|| corrections.find_map(Correction::removal).map(Value::from)));
+            let migration = |it: &Correction| match it.path.is_wanted(&self.wanted) {
+                true => it.migration(&row),
+                false => it.removal(),
+            };
+            let note = note.or_else(|| corrections.find_map(migration).map(Value::from));
+            row.extend(note);
         }
         Ok(row)
     }

@@ -28,6 +28,7 @@ struct Used {
     resources: BTreeMap<String, BTreeSet<String>>,
     /// The keys of its plain views that have one.
     views: BTreeSet<String>,
+    ignores_views: bool,
 }
 
 impl UsedGrants {
@@ -41,6 +42,11 @@ impl UsedGrants {
 
     pub(crate) fn has(&self, topic: &str) -> bool {
         lock(&self.0).resources.contains_key(topic)
+    }
+
+    /// Whether the planner is to treat plain views as if they had no grants.
+    pub(crate) fn ignore_views(&self, ignores: bool) {
+        lock(&self.0).ignores_views = ignores;
     }
 
     pub(crate) fn has_view(&self, key: &str) -> bool {
@@ -113,8 +119,10 @@ impl Call {
             let grants = self.grants(MAX_AGE).await?;
             // A reader of all inputs needs no protection of hidden rows, which would cost the keys.
             let is_granted = |key: &str| self.is_granted(state, &grants, key);
+            let ignores_views = lock(&self.used_grants.0).ignores_views;
             views.retain(|key| {
-                is_granted(key)
+                !ignores_views
+                    && is_granted(key)
                     && !state.catalog.collections_behind(key).iter().all(|it| is_granted(&it.name))
             });
             lock(&self.used_grants.0).views = views.iter().map(|&key| key.to_owned()).collect();

@@ -93,9 +93,12 @@ impl Execution<'_> {
     async fn plan_subscription(&self, state: &Arc<State>) -> Result<Plan> {
         let refusal = || Failure::statement("SUBSCRIBE needs a relation or a SELECT.");
         let Statement::PostgresSelect(_) = self.statement else { return Err(refusal()) };
-        let Planned::Select(mut select) = self.plan(state, self.statement).await? else {
-            return Err(refusal());
-        };
+
+        // A subscription needs the right to its input, and so no protection of hidden rows.
+        self.call.used_grants.ignore_views(true);
+        let planned = self.plan(state, self.statement).await;
+        self.call.used_grants.ignore_views(false);
+        let Planned::Select(mut select) = planned? else { return Err(refusal()) };
 
         let query = RowQuery::new(&select, self.text, &self.host.as_host())?;
         let input = select.inputs.pop().ok_or_else(refusal)?;

@@ -97,3 +97,18 @@ fn neither_one_token_nor_the_tokens_of_one_query_lock_out_others() {
     let queries = bob.run("SHOW QUERIES;").to_string();
     assert_eq!(queries.matches("SUBSCRIBE (SELECT pay").count(), 40);
 }
+
+#[test]
+fn a_grant_on_a_plain_view_neither_opens_nor_closes_its_subscription() {
+    let (_broker, options) = start_secured_broker();
+    let server = Server::open(&options);
+    let [admin, bob] = ["admin", "bob"].map(|name| server.user(name));
+    admin.run(STAFF);
+    admin.run("CREATE VIEW first AS SELECT pay FROM staff WHERE id = 1;");
+    admin.run("GRANT SELECT ON first TO PUBLIC;");
+
+    let first = json!({"sql": "SUBSCRIBE first"});
+    let mut events = Events::of(post(&admin, "", &first));
+    assert_eq!(events.next(), "snapshot {removed:[],added:[{pay:10}]}");
+    assert_eq!(post(&bob, "", &first).status, 403);
+}

@@ -15,6 +15,7 @@ use crate::format::internal::Input;
 use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::plan::index::{IndexScan, KeyColumn, MAX_KEY_BYTES};
+use crate::record::REFRESH_ADVICE;
 use crate::record::migration::{MigrationCheck, Verdict, removes_former_key};
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::source::{NULL_PRIMARY_KEY, TopicFormat, is_null_key};
@@ -160,6 +161,10 @@ impl RowKeys {
                 let message =
                     format!("The record at offset {offset} of {topic} is unusable: {reason}");
                 Err(Error::new(message).with_cause(Condition::UnusableRecord))
+            }
+            // Another attempt would not help.
+            Err(FormatError::Unavailable(reason)) if reason.ends_with(REFRESH_ADVICE) => {
+                Err(Error::new(reason))
             }
             Err(FormatError::Unavailable(reason)) => Err(Error::unavailable(reason)),
         }
