@@ -80,8 +80,10 @@ pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
     if let Some(UsersCommand::RotateAdmin { data, password_file }) = &arguments.command {
         let password = password_file.as_deref().map(read_password).transpose()?;
         let file = admin_password::rotate(data.as_deref(), password)?.display().to_string();
-        let text =
-            format!("The new password of admin is in {file}. The metrics token changes too.\n");
+        let text = format!(
+            "The new password of admin is in {file}. The metrics token changes too, and the \
+             next start removes the delegation tokens of admin.\n"
+        );
         return format.print(&text, &json!({ "file": file })).map(|()| ExitCode::SUCCESS);
     }
 

@@ -6,6 +6,7 @@ pub mod companion;
 pub mod ephemeral;
 pub mod first_definition;
 pub mod first_topics;
+pub mod former_tokens;
 pub mod hidden_overrides;
 pub mod port_file;
 
@@ -193,6 +194,8 @@ async fn serve_until_stopped(
     took_ms: u128,
 ) -> Result<ExitCode, Failure> {
     this.kerberos_address = kerberos_address(node, &this);
+    let directory = ready.client_config.as_deref().and_then(Path::parent);
+    former_tokens::remove(runtime, node.broker(), directory).await?;
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
 

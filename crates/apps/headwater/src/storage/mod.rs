@@ -16,7 +16,7 @@ use headwater_base::Uuid;
 pub use directory::read_meta_properties;
 pub use error::FormatError;
 pub use features::Levels;
-pub use format::{Plan, Progress, directories, format_directories, standalone};
+pub use format::{Plan, Progress, directories, format_directories, now_ms, standalone};
 pub use info::{Report, inspect};
 pub use membership::{Membership, REMOVED_FILE};
 pub use scram::{parse as parse_scram, random_salt};

@@ -6,13 +6,14 @@ use std::path::{Path, PathBuf};
 
 use headwater_base::properties;
 
-use super::files::{self, SECRET};
+use super::files::{self, PUBLIC, SECRET};
 use super::secure;
 use crate::data_directory::{self, CLIENT_FILE, LIBRDKAFKA_FILE};
 use crate::failure::Failure;
+use crate::launch::former_tokens::ROTATION_FILE;
 use crate::nodes::node_on;
 use crate::settings;
-use crate::storage::Membership;
+use crate::storage::{self, Membership};
 
 /// Changes a node, or all nodes of `start --cluster`, and returns a file with the new password. It
 /// can be repeated after an interruption.
@@ -55,6 +56,8 @@ pub fn rotate(data: Option<&Path>, password: Option<String>) -> Result<PathBuf, 
 
 /// Keeps the settings that a user has added to the files.
 fn write(folder: &Path, password: &str) -> Result<(), Failure> {
+    files::put(folder, ROTATION_FILE, PUBLIC, &format!("{}\n", storage::now_ms()))?;
+
     let mut client = settings::read(&folder.join(CLIENT_FILE))?;
     client.insert("sasl.jaas.config".to_owned(), secure::admin_login(password));
     let client = properties::write(client.iter().map(|(name, value)| (&**name, &**value)));

@@ -198,3 +198,30 @@ fn the_password_of_admin_is_rotated_while_the_nodes_are_stopped() {
         assert_ne!(read("metrics.token"), token);
     }
 }
+
+#[test]
+fn a_rotation_removes_the_delegation_tokens_that_admin_has_created() {
+    for cluster in ["", "--cluster 2"] {
+        let options = format!("--secure --override delegation.token.secret.key=secret {cluster}");
+        let site = Site::start(options.trim());
+        let tokens = |arguments: &str| {
+            let listing = site.ok("list");
+            let mut words = listing.split_whitespace();
+            let server = words.find(|it| it.starts_with("127.0.0.1:")).expect("an address");
+            site.ok(&format!("kafka-delegation-tokens --bootstrap-server {server} {arguments}"))
+        };
+        let create = "--create --max-life-time-period -1";
+        tokens(create);
+        tokens(&format!("{create} --owner-principal User:ann"));
+
+        site.ok("stop --all");
+        site.ok("users rotate-admin --data data");
+        site.ok(&start(options.trim()));
+        assert!(tokens("--describe").contains("tokens : 0"), "{cluster}");
+
+        tokens(create);
+        site.ok("stop --all");
+        site.ok(&start(options.trim()));
+        assert!(tokens("--describe").contains("tokens : 1"), "{cluster}");
+    }
+}
