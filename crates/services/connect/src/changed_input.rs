@@ -3,7 +3,7 @@
 //! the check is the worker's.
 
 use headwater_connect_data::java::literal_text;
-use headwater_connect_data::{SchemaAndValue, Value};
+use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use headwater_connector_api::provisioning::OWNER;
 use headwater_connector_api::{Choice, SinkTask, first_inexact_number};
 use headwater_registry_converters::ReadLoss;
@@ -23,8 +23,8 @@ const CHANGED_NUMBER: Choice = Choice {
     values: &[("true", "round it, or to write an unsigned one from 2^63 on as a negative one")],
 };
 const CUT_TIME: Choice = Choice {
-    cause: "has a time with more digits than its converter keeps, which are milliseconds, or for a \
-            Timestamp microseconds with value.converter.headwater.micro.timestamps=true",
+    cause: "has a time with more digits than its converter keeps, which are milliseconds, or \
+            microseconds with value.converter.headwater.micro.timestamps=true",
     setting: "headwater.round.times",
     values: &[("true", "cut the others off")],
 };
@@ -52,7 +52,8 @@ pub(crate) struct InputChecks {
 }
 
 impl InputChecks {
-    /// A sink of SQL parses its JSON itself.
+    /// A sink of SQL parses its JSON itself, and has converters that keep its numbers and times.
+    /// [`TextCheck`] finds its invalid bytes.
     pub(crate) fn new(connector: &ConnectorConfig, sink: &dyn SinkTask) -> Self {
         let is_plain = !connector.properties().contains_key(OWNER);
         Self {
@@ -99,10 +100,7 @@ impl InputChecks {
             return first_inexact_number(json).map(|_| &ROUNDED_NUMBER);
         }
 
-        // The encodings other than UTF-8 have no way to write that character, or hardly a use for it.
-        let text = read.value.as_str().filter(|_| self.text && reads_text(converter))?;
-        let is_changed = text.contains(char::REPLACEMENT_CHARACTER) && text.as_bytes() != bytes;
-        is_changed.then_some(&INVALID_BYTES)
+        (self.text && has_replaced_bytes(converter, bytes, read)).then_some(&INVALID_BYTES)
     }
 
     /// Keeps the text of a header that the sink writes, if its inferred value has another one, as
@@ -125,6 +123,41 @@ impl InputChecks {
     }
 }
 
-fn reads_text(converter: &TaskConverter) -> bool {
-    [".StringConverter", ".SimpleHeaderConverter"].iter().any(|it| converter.class.ends_with(it))
+/// Makes bytes that are no text a bad record for a sink of SQL, as they are for a SELECT of JSON. So
+/// a stream's sink can set that record aside, and a verification expects no row for it.
+#[derive(Clone, Copy)]
+pub(crate) struct TextCheck {
+    is_enabled: bool,
+}
+
+impl TextCheck {
+    pub(crate) fn new(connector: &ConnectorConfig) -> Self {
+        let is_of_sql = connector.properties().contains_key(OWNER);
+        Self { is_enabled: is_of_sql && !connector.sink.replaces_invalid_bytes }
+    }
+
+    pub(crate) fn apply(
+        self,
+        converter: &TaskConverter,
+        bytes: Option<&[u8]>,
+        read: &SchemaAndValue,
+    ) -> Result<()> {
+        if !(self.is_enabled && bytes.is_some_and(|it| has_replaced_bytes(converter, it, read))) {
+            return Ok(());
+        }
+        Err(ConnectError::data(format!(
+            "The record's {} is not UTF-8. To store U+FFFD for each invalid byte, set {}=true in \
+             the sink's connector.",
+            if converter.part == Part::Key { "key" } else { "value" },
+            INVALID_BYTES.setting
+        )))
+    }
+}
+
+/// The encodings other than UTF-8 have no way to write U+FFFD, or hardly a use for it.
+fn has_replaced_bytes(converter: &TaskConverter, bytes: &[u8], read: &SchemaAndValue) -> bool {
+    let classes = [".StringConverter", ".SimpleHeaderConverter"];
+    let text =
+        read.value.as_str().filter(|_| classes.iter().any(|it| converter.class.ends_with(it)));
+    text.is_some_and(|it| it.as_bytes() != bytes && it.contains(char::REPLACEMENT_CHARACTER))
 }

@@ -18,7 +18,7 @@ use headwater_connector_api::{Choice, Context};
 use tokio::task::coop::consume_budget;
 
 use crate::capture::REPEATED_HEADER;
-use crate::changed_input::InputChecks;
+use crate::changed_input::{InputChecks, TextCheck};
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
 use crate::encoded::{EncodedRecord, EncodedRecords, Span};
@@ -72,6 +72,7 @@ pub(crate) struct Pipeline {
     /// Whether the last decoded record was the change event of an update before the transforms, or
     /// a row that a repair has repeated.
     has_decoded_update: bool,
+    text_check: TextCheck,
     input_checks: InputChecks,
     /// The setting that the last decoded record needs because of those checks.
     pub decoded_choice: Option<&'static Choice>,
@@ -92,6 +93,7 @@ impl Pipeline {
             losses: None,
             event_topics: None,
             has_decoded_update: false,
+            text_check: TextCheck::new(connector),
             input_checks: InputChecks::default(),
             decoded_choice: None,
             refused_topic: None,
@@ -200,6 +202,13 @@ impl Pipeline {
         let key =
             key.map_err(|failure| failure.naming_window(consumed.key(), consumed.timestamp()))?;
         let value = deserialize(&mut self.value, consumed, consumed.value()).await?;
+        for (converter, bytes, read) in
+            [(&self.key, consumed.key(), &key), (&self.value, consumed.value(), &value)]
+        {
+            let (stage, class) = (converter.part.stage(), converter.class);
+            let checked = self.text_check.apply(converter, bytes, read);
+            checked.map_err(|error| StageError { stage, class, error })?;
+        }
 
         let checks = self.input_checks;
         self.decoded_choice = checks

@@ -147,8 +147,11 @@ settings! {
         wraps_optional: bool = boolean("wrapper.for.nullables").default(false).low();
         /// Whether a source task writes a null array or map as an empty one, instead of failing.
         _nulls_as_empty: bool = boolean(NULLS_AS_EMPTY).default(false).low();
-        /// Whether a Timestamp is read with its microseconds, as Debezium's MicroTimestamp in UTC.
+        /// Whether a Timestamp and a TimeOfDay are read with their microseconds, as Debezium's
+        /// MicroTimestamp in UTC and MicroTime.
         reads_microseconds: bool = boolean("headwater.micro.timestamps").default(false).low();
+        /// Whether a uint64 and a fixed64 are read as decimals, which hold all their values.
+        unsigned_as_decimals: bool = boolean("headwater.unsigned.decimals").default(false).low();
         /// Whether enums are read as numbers.
         enums_as_numbers: bool = boolean("int.for.enums").default(false).low();
         /// Whether the members of a oneof are read as ordinary fields.
@@ -227,6 +230,7 @@ pub(crate) struct Options {
     pub labels_optional: bool,
     pub wraps_optional: bool,
     pub reads_microseconds: bool,
+    pub unsigned_as_decimals: bool,
     pub enums_as_numbers: bool,
     pub flattens_oneofs: bool,
     pub indexes_oneofs: bool,
@@ -278,6 +282,7 @@ impl Options {
             labels_optional: protobuf.labels_optional,
             wraps_optional: protobuf.wraps_optional,
             reads_microseconds: protobuf.reads_microseconds,
+            unsigned_as_decimals: protobuf.unsigned_as_decimals,
             enums_as_numbers: protobuf.enums_as_numbers,
             flattens_oneofs: protobuf.flattens_oneofs,
             indexes_oneofs: protobuf.indexes_oneofs,

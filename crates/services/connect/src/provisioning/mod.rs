@@ -43,10 +43,11 @@ const TOPIC_SETTINGS: [(&str, &str); 3] = [
 ];
 
 /// The settings that make a converter read a record as SQL does.
-const CONVERTER_OPTIONS: [(&str, &str); 4] = [
+const CONVERTER_OPTIONS: [(&str, &str); 5] = [
     (PROTOBUF, "flatten.unions"),
     (PROTOBUF, "wrapper.for.nullables"),
     (PROTOBUF, "headwater.micro.timestamps"),
+    (PROTOBUF, "headwater.unsigned.decimals"),
     (JSON_SR, "headwater.keep.json.text"),
 ];
 
@@ -285,6 +286,7 @@ impl<'a> Draft<'a> {
         ]);
         self.inspect(std::slice::from_ref(&request.table), &[]).await?;
         self.check_address().await?;
+        self.plan.dead_letter_topic = self.connector()?.sink.dead_letter_topic.clone();
         Ok(self.plan)
     }
 

@@ -14,4 +14,5 @@ const DATE: &str = "google.type.Date";
 const TIME: &str = "google.type.TimeOfDay";
 const TIMESTAMP: &str = "google.protobuf.Timestamp";
 const PRECISION: &str = "connect.decimal.precision";
+const MICRO_TIME: &str = "io.debezium.time.MicroTime";
 const MICRO_TIMESTAMP: &str = "io.debezium.time.MicroTimestamp";

@@ -2,14 +2,15 @@
 
 use headwater_connect_data::java::days_of;
 use headwater_connect_data::{
-    Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value, decimal_from_bytes,
+    BigDecimal, Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
+    decimal_from_bytes,
 };
 use headwater_schema::binary::protobuf::{self, Occurrence, Raw, WireType};
 use headwater_schema::binary::{Strictness, from_zigzag};
 use headwater_schema::{ProtobufLabel, ProtobufType, RecordCodec};
 
-use super::MICRO_TIMESTAMP;
 use super::read_schema::{Layout, Mapper, Node, Slot};
+use super::{MICRO_TIME, MICRO_TIMESTAMP};
 use crate::document::Expansion;
 use crate::losses::{ReadLoss, ReadLosses};
 use crate::settings::Options;
@@ -166,6 +167,9 @@ fn scalar(
         ProtobufType::Varint { is_signed: false, .. }
             | ProtobufType::Fixed { is_signed: false, .. }
     );
+    if is_unsigned && schema.logical().is_some() {
+        return Ok(BigDecimal::from(raw.bits).into());
+    }
     losses.add_if(is_unsigned && number < 0, ReadLoss::Number);
 
     Ok(match (schema.schema_type(), field_type) {
@@ -199,18 +203,21 @@ fn logical(schema: &Schema, fields: &[Occurrence<'_>], losses: &mut ReadLosses) 
         losses.add_if(int32(number) % nanos_per_unit != 0, ReadLoss::Time);
         int32(number) / nanos_per_unit
     };
-    if schema.name() == Some(MICRO_TIMESTAMP) {
-        let whole = (last(fields, 1).bits as i64).checked_mul(1_000_000)?;
-        return Some(Value::Int64(whole.checked_add(fraction(2, 1000))?));
+    let seconds_of_day = || (int32(1) * 60 + int32(2)) * 60 + int32(3);
+    let in_micros = |seconds: i64, micros| {
+        Some(Value::Int64(seconds.checked_mul(1_000_000)?.checked_add(micros)?))
+    };
+    match schema.name() {
+        Some(MICRO_TIMESTAMP) => return in_micros(last(fields, 1).bits as i64, fraction(2, 1000)),
+        Some(MICRO_TIME) => return in_micros(seconds_of_day(), fraction(4, 1000)),
+        _ => {}
     }
 
     Some(match schema.logical()? {
         Logical::Date => Value::Date(days_of(int32(1), int32(2), int32(3)).try_into().ok()?),
-        Logical::Time => Value::Time(
-            (((int32(1) * 60 + int32(2)) * 60 + int32(3)) * 1000 + fraction(4, 1_000_000))
-                .try_into()
-                .ok()?,
-        ),
+        Logical::Time => {
+            Value::Time((seconds_of_day() * 1000 + fraction(4, 1_000_000)).try_into().ok()?)
+        }
         Logical::Timestamp => Value::Timestamp(
             (last(fields, 1).bits as i64).checked_mul(1000)?.checked_add(fraction(2, 1_000_000))?,
         ),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use headwater_connect_data::{ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType};
 use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
 
-use super::{DATE, DECIMAL, MICRO_TIMESTAMP, PRECISION, TIME, TIMESTAMP};
+use super::{DATE, DECIMAL, MICRO_TIME, MICRO_TIMESTAMP, PRECISION, TIME, TIMESTAMP};
 use crate::document::Expansion;
 use crate::names::last_part;
 use crate::settings::Options;
@@ -206,6 +206,16 @@ impl Mapper<'_> {
                 Some("int16") => SchemaType::Int16,
                 _ => SchemaType::Int32,
             },
+            ProtobufType::Varint { is_signed: false, is_64_bits: true }
+            | ProtobufType::Fixed { is_signed: false, is_64_bits: true }
+                if self.options.unsigned_as_decimals =>
+            {
+                let decimal = SchemaBuilder::decimal(0).parameter(PRECISION, "20");
+                return Ok(Node {
+                    schema: decimal.optional_if(is_optional).try_build()?,
+                    layout: Layout::Scalar(field.field_type.clone()),
+                });
+            }
             ProtobufType::Varint { .. }
             | ProtobufType::Fixed { .. }
             | ProtobufType::Zigzag { .. } => SchemaType::Int64,
@@ -233,6 +243,9 @@ impl Mapper<'_> {
                         })
                     }
                     DATE => SchemaBuilder::date(),
+                    TIME if self.options.reads_microseconds => {
+                        SchemaBuilder::new(SchemaType::Int64).name(MICRO_TIME).version(1)
+                    }
                     TIME => SchemaBuilder::time(),
                     TIMESTAMP if self.options.reads_microseconds => {
                         SchemaBuilder::new(SchemaType::Int64).name(MICRO_TIMESTAMP).version(1)

@@ -243,6 +243,11 @@ fn a_value_that_connect_cannot_hold_is_a_loss() {
         assert_eq!(read_back(settings, record).1, expected, "{record}");
     }
 
+    let unsigned = r#"{"u":"18446744073709551615","f":"9223372036854775808"}"#;
+    let (decimals, loss) = read_back(&[("headwater.unsigned.decimals", "true")], unsigned);
+    assert!(decimals.contains(r#""u":18446744073709551615,"f":9223372036854775808"#), "{decimals}");
+    assert_eq!(loss, None);
+
     let (exact, loss) = read_back(MICROS, r#"{"at":["2020-01-01T00:00:00.123456Z"]}"#);
     assert!(exact.contains("[1577836800123456]") && loss.is_none(), "{exact}");
 }
