@@ -68,7 +68,7 @@ pub(crate) struct Server {
     pub sink_pause_errors: Mutex<BTreeMap<String, String>>,
     /// By the name of a source of all tables, why this server's last attempt has left some out.
     pub uncaptured_tables: Mutex<BTreeMap<String, Vec<String>>>,
-    /// The same for the sink of a whole source, by the name of its first member.
+    /// The same for the sink of a whole source, by its name.
     pub unwritten_tables: Mutex<BTreeMap<String, Vec<String>>>,
     pub transient: TransientQueries,
     /// By topic, the estimated rows of a large table, with the time of that estimate.

@@ -79,6 +79,8 @@ async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result
             "The dead-letter topic {topic} cannot be a source or the sink of the query."
         )));
     }
+    let state = call.server.catalog().await?.current();
+    super::owned_topics::check_dead_letters(&call.server, &state.catalog, topic)?;
     offsets::partitions(&call.caller.clients().admin()?, topic).await.map(drop)
 }
 

@@ -6,7 +6,7 @@ use headwater_sql::{Catalog, Collection};
 
 use super::inspect::spelled;
 use crate::api::OwnedTopic;
-use crate::failure::Result;
+use crate::failure::{Failure, Result};
 use crate::server::{Call, Server};
 
 /// Whether the cluster has ever used SQL. Reading the catalog would create its topic.
@@ -36,6 +36,24 @@ pub(crate) async fn list(call: &Call) -> Result<Vec<OwnedTopic>> {
         Some(OwnedTopic { topic: source.topic.clone(), explanation })
     };
     Ok(sources.filter_map(owned).collect())
+}
+
+/// Refuses a dead-letter topic whose readers would take its letters for their own records.
+pub(super) fn check_dead_letters(server: &Server, catalog: &Catalog, topic: &str) -> Result<()> {
+    let mut on_topic = catalog.collections().filter(|it| it.topic == topic);
+    let reason = on_topic.find_map(|it| {
+        let writer = || catalog.materializer(&it.name);
+        explain(catalog, it)
+            .or_else(|| Some(format!("It has the results of the query {}.", writer()?.id)))
+    });
+    let is_internal = topic.starts_with(&server.name(""));
+
+    match reason.or_else(|| is_internal.then(|| "It has the state of SQL.".to_owned())) {
+        Some(reason) => {
+            Err(Failure::statement(format!("{topic} cannot be a dead-letter topic. {reason}")))
+        }
+        None => Ok(()),
+    }
 }
 
 fn explain(catalog: &Catalog, source: &Collection) -> Option<String> {

@@ -124,10 +124,7 @@ impl<'a> Collector<'a> {
             grants,
             pause_errors: lock(&server.sink_pause_errors).clone(),
             uncaptured_tables: match checks_tables {
-                true => [&server.uncaptured_tables, &server.unwritten_tables]
-                    .into_iter()
-                    .flat_map(|it| lock(it).clone())
-                    .collect(),
+                true => lock(&server.uncaptured_tables).clone(),
                 false => BTreeMap::new(),
             },
         }

@@ -17,10 +17,13 @@ use crate::failure::Result;
 use crate::properties::{self, ERROR_POLICY, OFFSET_RESET, Properties};
 use crate::server::Call;
 use crate::statements::inspect::spelled;
+use crate::statements::managed::compare::{exported_url, is_excluded};
 use crate::statements::visible_statement;
 
 const CREDENTIALS: &str =
     "-- For a new cluster, add the user, the password and the parameters to the URL.\n";
+const LISTED: &str = "-- FOR ALL TABLES cannot express what ADD TABLES has given this source, so this \
+                      list is only for a new cluster.\n";
 
 fn name(name: &str) -> String {
     if KEYWORDS.contains(&name) { format!("`{name}`") } else { spelled(name, false) }
@@ -80,7 +83,7 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
     let (sources, sinks): (Vec<_>, Vec<_>) =
         catalog.connectors().partition(|it| it.kind == ConnectorKind::Source);
     match administers {
-        true => sources.iter().for_each(|source| script.add_connector(source)),
+        true => sources.iter().for_each(|source| script.add_connector(source, &source.database)),
         false => hidden += sources.len() + sinks.len(),
     }
 
@@ -125,8 +128,13 @@ pub(crate) async fn export(call: &Call) -> Result<Export> {
     }
 
     if administers {
-        sinks.iter().filter(|it| it.group.is_none()).for_each(|sink| script.add_connector(sink));
-        catalog.sink_groups().for_each(|group| script.add_sink_group(group));
+        for sink in sinks.iter().filter(|it| it.group.is_none()) {
+            script.add_connector(sink, &exported_url(call, sink).await?);
+        }
+        for group in catalog.sink_groups() {
+            let Some(member) = catalog.members_of(&group.name).pop() else { continue };
+            script.add_sink_group(group, &exported_url(call, member).await?);
+        }
     }
     Ok(Export { script: script.statements.join("\n"), hidden })
 }
@@ -272,8 +280,8 @@ impl Script<'_> {
         name.is_some_and(|it| it.name == table.table && Some(&it.schema) == table.schema.as_ref())
     }
 
-    fn add_connector(&mut self, connector: &SourceOrSink) {
-        let (own_name, url) = (name(&connector.name), string(&connector.database));
+    fn add_connector(&mut self, connector: &SourceOrSink, url: &str) {
+        let (own_name, url) = (name(&connector.name), string(url));
 
         let statement = match (connector.kind, &connector.tables[..]) {
             (ConnectorKind::Sink, [table]) => {
@@ -282,29 +290,30 @@ impl Script<'_> {
                 format!("CREATE SINK {own_name} FROM {input} INTO {url} TABLE {table}")
                     + history(connector.keeps_history)
             }
-            // FOR ALL TABLES cannot express a column list or another name.
             (_, tables)
                 if let Some(all) = &connector.all_tables
-                    && tables.iter().all(|it| it.columns.is_empty() && self.has_own_name(it)) =>
+                    && tables.iter().all(|it| {
+                        it.columns.is_empty() && self.has_own_name(it) && !is_excluded(all, it)
+                    }) =>
             {
                 format!("CREATE SOURCE {own_name} FROM {url}\n  FOR ALL TABLES{}", except(all))
             }
             (_, tables) => {
                 let tables = joined(tables.iter().map(source_table));
-                format!("CREATE SOURCE {own_name} FROM {url}\n  FOR TABLES ({tables})")
+                let note = if connector.all_tables.is_some() { LISTED } else { "" };
+                format!("{note}CREATE SOURCE {own_name} FROM {url}\n  FOR TABLES ({tables})")
             }
         };
         self.statements.push(CREDENTIALS.to_owned() + &terminated(&statement));
     }
 
-    fn add_sink_group(&mut self, group: &SinkGroup) {
-        let Some(member) = self.catalog.members_of(&group.name).pop() else { return };
+    fn add_sink_group(&mut self, group: &SinkGroup, url: &str) {
         let statement = format!(
             "CREATE SINK {} FROM SOURCE {}{}\n  INTO {} SCHEMA {}{}",
             name(&group.name),
             name(&group.source),
             except(&group.tables),
-            string(&member.database),
+            string(url),
             in_database(&group.schema),
             history(group.keeps_history)
         );

@@ -5,13 +5,15 @@ use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::provisioning::{Plan, TableColumns};
 use headwater_host::{AclOperation, Resource};
 use headwater_sql::ast::{
-    ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping,
+    AllTables, ConnectorKind, DatabaseUrl, Manage, ManageAction, Statement, TableMapping,
 };
 use headwater_sql::{ConnectorPhase, SinkGroup, SourceOrSink};
 
-use super::connect::{Address, Settings, missing_connector};
+use super::connect::{Address, Connector, Settings, missing_connector};
 use super::{canonical_url, columns, find, group, require_ready};
 use crate::failure::{Failure, Result};
+use crate::mutex::lock;
+use crate::server::Call;
 use crate::statements::Execution;
 use crate::statements::definition::{Difference, DryRun};
 
@@ -44,6 +46,92 @@ fn has_url(settings: &Settings, url: &str) -> bool {
         }
         [None, _] => false,
     }
+}
+
+/// The address, with the parameters if it is a lake's. Those of a database can have credentials.
+fn without_credentials(SourceOrSink { database, .. }: &SourceOrSink, stored: &Settings) -> String {
+    match stored.get("iceberg.url").and_then(|url| url.split_once('?')) {
+        Some((_, parameters)) => format!("{database}?{parameters}"),
+        None => database.clone(),
+    }
+}
+
+/// The URL that an export gives a sink.
+pub(in crate::statements) async fn exported_url(
+    call: &Call,
+    sink: &SourceOrSink,
+) -> Result<String> {
+    let stored = match columns::is_iceberg(&sink.database) {
+        true => Connector { call, managed: sink }.settings().await?,
+        false => Settings::new(),
+    };
+    Ok(without_credentials(sink, &stored))
+}
+
+/// The ALTER statements for these changes, each of which has its words in the plan.
+fn alteration(manage: &Manage, changes: Vec<(String, ManageAction)>) -> Difference {
+    let (words, actions): (Vec<_>, Vec<_>) = changes.into_iter().unzip();
+    let alter = |action| Statement::Manage(Manage { action, ..manage.clone() });
+    Difference::Change {
+        summary: format!("change {} {}: {}", manage.kind, manage.name.text, words.join(", ")),
+        statements: actions.into_iter().map(alter).collect(),
+        is_unchecked: false,
+    }
+}
+
+/// The tables that `own` excludes, and `other` does not.
+fn left_out(own: &AllTables, other: &AllTables) -> Vec<TableMapping> {
+    let tables = own.excluded.iter().cloned().map(|(schema, table)| TableMapping {
+        schema,
+        sql_name: table.clone(),
+        table,
+        columns: Vec::new(),
+    });
+    tables.filter(|it| !is_excluded(other, it)).collect()
+}
+
+pub(in crate::statements) fn is_excluded(all: &AllTables, table: &TableMapping) -> bool {
+    all.excludes(table.schema.as_deref().unwrap_or_default(), &table.table)
+}
+
+fn names(tables: &[TableMapping]) -> String {
+    Vec::from_iter(tables.iter().map(TableMapping::qualified_table)).join(", ")
+}
+
+/// Refuses a declaration by which a source would capture other tables, now or later. No statement
+/// changes FOR ALL TABLES, and an excluded table need not exist, so ADD TABLES could fail.
+fn require_same_selection(source: &SourceOrSink, declared: Option<&AllTables>) -> Result<()> {
+    let name = &source.name;
+    let problem = match (&source.all_tables, declared) {
+        (None, None) => return Ok(()),
+        (None, Some(_)) => "has a list of tables. Declare that list, or DROP it first".to_owned(),
+        (Some(_), None) => {
+            "also captures each new table. Declare it FOR ALL TABLES, or DROP it first".to_owned()
+        }
+        (Some(own), Some(declared)) => {
+            let mut unwanted = left_out(declared, own);
+            let still_captured = source.tables.iter().filter(|it| is_excluded(own, it));
+            unwanted.extend(still_captured.filter(|it| is_excluded(declared, it)).cloned());
+
+            // ADD TABLES takes precedence over an exclusion without a schema.
+            let mut lacking = left_out(own, declared);
+            lacking.retain(|table| !source.tables.iter().any(|it| is_declared_as(it, table)));
+
+            match (&unwanted[..], &lacking[..]) {
+                ([], []) => return Ok(()),
+                ([], tables) => format!(
+                    "leaves out {}. Declare that in EXCEPT, or run ALTER SOURCE {name} ADD TABLES",
+                    names(tables)
+                ),
+                (tables, _) => format!(
+                    "does not leave out {}. Run ALTER SOURCE {name} DROP TABLES, and declare EXCEPT \
+                     as in `headwater apply --export`, or DROP the source first",
+                    names(tables)
+                ),
+            }
+        }
+    };
+    Err(Failure::statement(format!("The source {name} {problem}.")))
 }
 
 impl Execution<'_> {
@@ -109,50 +197,50 @@ impl Execution<'_> {
             return Ok(Difference::change(summary, self.statement.clone(), is_unchecked));
         };
 
-        // An interrupted SET URL has left the first members with the new one.
         self.require_adopted(model).await?;
         let members = state.catalog.members_of(name);
-        if self.has_other_url(run, members.last().unwrap_or(&model), url).await? {
-            let action = ManageAction::SetUrl(url.clone());
-            let statement = Statement::Manage(Manage { action, ..manage.clone() });
-            return Ok(Difference::change(
-                format!("change sink {name}: set its URL"),
-                statement,
-                false,
-            ));
+        let mut changes = Vec::new();
+        for member in &members {
+            if member.phase == ConnectorPhase::Ready && self.has_other_url(run, member, url).await?
+            {
+                changes.push(("set its URL".to_owned(), ManageAction::SetUrl(url.clone())));
+                break;
+            }
         }
+
+        let left_out = known.iter().flat_map(|it| left_out(&it.tables, &new.tables));
+        let left_out = Vec::from_iter(left_out);
+        if !left_out.is_empty() {
+            let words = format!("add the tables {}", names(&left_out));
+            changes.push((words, ManageAction::AddTables(left_out)));
+        }
+        if !changes.is_empty() {
+            return Ok(alteration(manage, changes));
+        }
+
         for member in members {
             if let failed @ Difference::Failed(_) = self.report_failure(member).await? {
                 return Ok(failed);
             }
         }
-        Ok(Difference::None)
+        let reasons = lock(&self.call.server.unwritten_tables).get(name).map(|it| it.join(" "));
+        Ok(reasons.filter(|it| !it.is_empty()).map_or(Difference::None, Difference::Failed))
     }
 
     /// The tables that FOR ALL TABLES would give a new source. An existing one adds its own.
     async fn tables_of_all(&self, run: &DryRun<'_>, manage: &Manage) -> Result<Vec<TableMapping>> {
-        let ManageAction::CreateSource { url, all_tables: Some(all), .. } = &manage.action else {
+        let ManageAction::CreateSource { url, all_tables, .. } = &manage.action else {
             return Ok(Vec::new());
         };
 
-        let name = &manage.name;
-        match run.state.catalog.connector(&name.text) {
-            Some(known) if known.phase != ConnectorPhase::Creating => {
-                if known
-                    .all_tables
-                    .as_ref()
-                    .is_some_and(|it| it.excluded.is_superset(&all.excluded))
-                {
-                    return Ok(Vec::new());
-                }
-                Err(Failure::statement(format!(
-                    "{0} was created with other tables. Name each table of EXCEPT as in `headwater \
-                     apply --export`, after ALTER SOURCE {0} DROP TABLES, or DROP the source first.",
-                    name.text
-                )))
+        match (run.state.catalog.connector(&manage.name.text), all_tables) {
+            (Some(known), _) if known.phase != ConnectorPhase::Creating => {
+                find(run.state, manage.kind, &manage.name)?;
+                require_same_selection(known, all_tables.as_ref()).map(|()| Vec::new())
             }
-            _ => {
-                let draft = self.draft(run.state, manage.kind, name).await?;
+            (_, None) => Ok(Vec::new()),
+            (_, Some(all)) => {
+                let draft = self.draft(run.state, manage.kind, &manage.name).await?;
                 let source = SourceOrSink { all_tables: Some(all.clone()), ..draft };
                 self.first_tables(run.state, &source, url).await
             }
@@ -240,13 +328,7 @@ impl Execution<'_> {
         if changes.is_empty() {
             return self.report_failure(known).await;
         }
-        let (words, actions): (Vec<_>, Vec<_>) = changes.into_iter().unzip();
-        let alter = |action| Statement::Manage(Manage { action, ..manage.clone() });
-        Ok(Difference::Change {
-            summary: format!("change {} {}: {}", known.kind, known.name, words.join(", ")),
-            statements: actions.into_iter().map(alter).collect(),
-            is_unchecked: false,
-        })
+        Ok(alteration(manage, changes))
     }
 
     async fn report_failure(&self, known: &SourceOrSink) -> Result<Difference> {
@@ -270,10 +352,16 @@ impl Execution<'_> {
         let stored: Option<Settings> = connector.get("/config").await?;
         let stored = stored.ok_or_else(|| Failure::statement(missing_connector(known)))?;
 
-        // An export has the address alone, which says nothing about the credentials.
-        let text = url.expose().trim();
-        if canonical_url(text) == canonical_url(&known.database) || has_url(&stored, text) {
+        // An exported URL says nothing about the credentials.
+        let (text, exported) = (url.expose().trim(), without_credentials(known, &stored));
+        if canonical_url(text) == canonical_url(&exported) || has_url(&stored, text) {
             return Ok(false);
+        } else if text == known.database {
+            return Err(Failure::statement(format!(
+                "The sink {0} has the URL {exported}. Declare those parameters, or remove them with \
+                 ALTER SINK {0} SET URL.",
+                known.name
+            )));
         }
 
         let plan = match known.kind {

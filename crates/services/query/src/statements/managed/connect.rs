@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use headwater_client::ErrorCode;
-use headwater_host::HttpError;
 use headwater_host::platform::connect::{ConnectorStatus, RunState};
 use headwater_host::platform::json::to_sorted;
 use headwater_host::platform::provisioning::{
     ExclusionRequest, OWNER, Plan, Rows, SinkRequest, SourceRequest, TableColumns, TableName,
 };
 use headwater_host::platform::releases::Need;
+use headwater_host::{AclOperation, HttpError};
 use headwater_sql::ast::{DatabaseUrl, TableMapping};
 use headwater_sql::{Command, SourceOrSink};
 use serde::Deserialize;
@@ -24,6 +24,7 @@ use super::put;
 use crate::failure::{Failure, Result};
 use crate::server::{Call, peers};
 use crate::statements::connectors::{parse, path, request};
+use crate::statements::owned_topics;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a statement waits for a task to start, or to get new settings.
@@ -126,19 +127,25 @@ impl Connector<'_> {
         let level = self.call.server.context.release().format_level;
         let need = if is_new { Need::FormatLevel(level) } else { Need::NoneTooOld };
         self.require_workers(need).await?;
-        self.plan(
-            "",
-            to_sorted(&SinkRequest {
-                connector: self.managed.connector_name(),
-                owner: self.managed.token.clone(),
-                url,
-                model,
-                topic: topic.to_owned(),
-                table: table_name(&self.managed.tables[0]),
-                rows,
-            }),
-        )
-        .await
+        let request = SinkRequest {
+            connector: self.managed.connector_name(),
+            owner: self.managed.token.clone(),
+            url,
+            model,
+            topic: topic.to_owned(),
+            table: table_name(&self.managed.tables[0]),
+            rows,
+        };
+        let plan: Plan = self.plan("", to_sorted(&request)).await?;
+
+        // The connector writes its dead letters as the services' principal.
+        if let Some(topic) = plan.dead_letter_topic.as_ref().filter(|_| request.url.is_some()) {
+            let server = &self.call.server;
+            self.call.require(AclOperation::Write, topic).await?;
+            let state = server.catalog().await?.current();
+            owned_topics::check_dead_letters(server, &state.catalog, topic)?;
+        }
+        Ok(plan)
     }
 
     /// A plan precedes each change of the settings, so no worker gets settings that it would ignore.

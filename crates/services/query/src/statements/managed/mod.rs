@@ -7,7 +7,7 @@ pub(crate) mod all_tables;
 mod backlog;
 mod built_input;
 mod columns;
-mod compare;
+pub(super) mod compare;
 mod connect;
 pub(crate) mod conversion;
 mod gaps;

@@ -46,7 +46,7 @@ pub(crate) async fn run(
                     Err(failure) if failure.status().is_server_error() => continue,
                     Err(failure) => vec![failure.message],
                 };
-                problems.insert(model.name.clone(), reasons);
+                problems.insert(group.name.clone(), reasons);
             }
             *lock(&server.unwritten_tables) = problems;
 

@@ -2,14 +2,15 @@
 
 use axum::http::StatusCode;
 use headwater_host::AclOperation;
-use headwater_sql::SourceOrSink;
 use headwater_sql::ast::{ConnectorKind, Name};
+use headwater_sql::{Host as _, SourceOrSink};
 
 use super::find;
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::health::listings;
 use crate::ksql::entity::Entity;
+use crate::mutex::lock;
 use crate::statements::Execution;
 
 impl Execution<'_> {
@@ -30,6 +31,13 @@ impl Execution<'_> {
     ) -> Result<Entity> {
         let visible = self.call.visible_topics(state).await?;
         all.retain(|it| state.catalog.tables_of(it).iter().all(|it| visible.contains(&it.topic)));
+
+        // A table that a group does not write yet has no member under which it could be listed.
+        for (group, reasons) in lock(&self.call.server.unwritten_tables).iter() {
+            if all.iter().any(|it| it.group.as_ref() == Some(group)) {
+                reasons.iter().for_each(|reason| self.host.warn(format!("{group}: {reason}")));
+            }
+        }
 
         let statuses = listings::connectors(self.call, state, &all).await?;
         Ok(match kind {
