@@ -23,7 +23,8 @@ CREATE FUNCTION fill(first INT, last INT) RETURNS void LANGUAGE sql AS $$
     i * 1.25 - 60, i * -1234567.8912, i * 1234567890123456789012345.0123456789, DATE '1969-12-01' + i,
     TIMESTAMP '1969-12-31 23:59:59.999999' + (i % 2) * INTERVAL '1 day', TIMESTAMPTZ '2030-01-01 00:00:00.000001+05' + i * INTERVAL '1 hour',
     md5(i::text)::uuid, decode(md5(i::text), 'hex'), CASE WHEN i % 4 > 0 THEN ARRAY['a', NULL, i::text] END, 'x' || i,
-    repeat('a long common prefix ', 1 + (i % 10 = 0)::int * 300) || i, i, i / -3.0
+    repeat('a long common prefix ', 1 + (i % 10 = 0)::int * 300) || i, i,
+    CASE i % 3 WHEN 0 THEN i / 30000::numeric WHEN 1 THEN i * 1e40 ELSE i / -2.0 END
   FROM generate_series(first, last) i $$;
 SELECT fill(1, 120);
 """

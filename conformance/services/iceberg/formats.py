@@ -71,6 +71,9 @@ def cases(ids: dict[str, int]) -> list[Case]:
              [{"sent": "1970-01-01T00:00:01", "line": '"null"', "notes": [{"key": "a", "value": b"1"}, {"key": "a", "value": None}]}, {"sent": None, "line": "null", "notes": []}],
              "line = 'null'"),
         Case("STREAM bare (name STRING)", "VALUE_FORMAT='JSON', WRAP_SINGLE_VALUE=false", [Message(b'"\\u00e9"'), Message(b"null"), Message(b"no JSON")], [{"name": "é"}], "name = 'é'"),
+        Case("STREAM latin (name STRING)", "VALUE_FORMAT='JSON'", [Message('{"name": "\ufffd"}'.encode()), Message(b'{"name": "caf\xe9"}')], [{"name": "\ufffd"}], "name IS NOT NULL"),
+        Case("STREAM coded (code STRING KEY, qty INT)", "VALUE_FORMAT='JSON'", [Message(b'{"qty": 1}', b"a"), Message(b'{"qty": 2}', b"\xff")], [{"code": "a", "qty": 1}], "qty = 1"),
+        Case("STREAM timed (seen TIMESTAMP)", "VALUE_FORMAT='JSON'", [Message(b'{"seen": 1799054100123.456}'), Message(b'{"seen": %d}' % SEEN_US)], [{"seen": SEEN}], f"seen = '{SEEN}'"),
         Case("TABLE prices (id INT PRIMARY KEY, price DOUBLE)", "KEY_FORMAT='JSON_SR', VALUE_FORMAT='DELIMITED'",
              [Message(b"1.5", b"1"), Message(b"2", b"2"), Message(b"-3e1", b"1"), Message(None, b"2")], [{"id": 1, "price": -30}], "price < 0"),
     ]

@@ -12,6 +12,7 @@ SCHEMA = """
 syntax = "proto3";
 import "google/protobuf/timestamp.proto";
 import "google/protobuf/wrappers.proto";
+import "google/type/timeofday.proto";
 message Trip {
   enum Kind { WALK = 0; RIDE = 1; }
   message Place { string city = 1; }
@@ -24,14 +25,19 @@ message Trip {
   map<int32, string> seats = 8;
   float length = 9;
   string undeclared = 10;
+  uint64 serial = 11;
+  uint64 small = 12;
+  google.type.TimeOfDay clock = 13;
 }
 """
-COLUMNS = "id BIGINT, began TIMESTAMP, note STRING, card STRING, cash INT, kind STRING, stops ARRAY<STRUCT<city STRING>>, seats MAP<STRING, STRING>, length DOUBLE"
-EMPTY: Record = {"id": 0, "began": None, "note": None, "card": None, "cash": None, "kind": "WALK", "stops": [], "seats": {}, "length": 0}
+COLUMNS = ("id BIGINT, began TIMESTAMP, note STRING, card STRING, cash INT, kind STRING, stops ARRAY<STRUCT<city STRING>>, seats MAP<STRING, STRING>, length DOUBLE, "
+           "serial DECIMAL(20, 0), small BIGINT, clock TIME")
+EMPTY: Record = {"id": 0, "began": None, "note": None, "card": None, "cash": None, "kind": "WALK", "stops": [], "seats": {}, "length": 0,
+                 "serial": 0, "small": 0, "clock": None}
 ROWS: list[Record] = [
     EMPTY,
     {**EMPTY, "id": 1, "began": "2027-01-04T09:15:00.123456", "note": "", "card": "visa", "kind": "RIDE", "stops": [{"city": "Oslo"}], "seats": {"7": "ann"}, "length": 1.5},
-    {**EMPTY, "id": 2, "cash": 0},
+    {**EMPTY, "id": 2, "cash": 0, "serial": 2**64 - 1, "small": 2**63 - 1, "clock": "09:00:00.123456"},
 ]
 
 
@@ -52,7 +58,7 @@ MESSAGES = [
     b"",
     field(1, 1) + field(2, field(1, 1_799_054_100) + field(2, 123_456_789)) + field(3, b"") + field(4, b"visa") + field(6, 1) + field(7, field(1, b"Oslo"))
     + field(8, field(1, 7) + field(2, b"ann")) + bytes([9 << 3 | 5]) + struct.pack("<f", 1.5) + field(10, b"left out"),
-    field(1, 2) + field(4, b"replaced") + field(5, 0),
+    field(1, 2) + field(4, b"replaced") + field(5, 0) + field(11, 2**64 - 1) + field(12, 2**63 - 1) + field(13, field(1, 9) + field(4, 123_456_000)),
 ]
 
 
@@ -67,7 +73,8 @@ def protobuf_is_written_as_it_is_read(node: Node, readers: Readers) -> None:
     must("2 rows" in output, f"a SELECT reads the messages otherwise: {output}")
 
     producer.produce("trips", b"no message")
-    producer.produce("trips", struct.pack(">bib", 0, schema_id, 0) + field(1, 3))
+    for message in field(12, 2**63), field(1, 3):
+        producer.produce("trips", struct.pack(">bib", 0, schema_id, 0) + message)
     producer.flush(WAIT_S)
     node.sql("CREATE SINK trips_lake FROM trips INTO 'iceberg:lake?commit-interval-ms=100&dead-letter-topic=trips-errors' TABLE web.trips;")
     readers.must_agree("web.trips", lambda _: [*ROWS, {**EMPTY, "id": 3}])

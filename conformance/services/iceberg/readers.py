@@ -45,6 +45,13 @@ def binary(value: Any) -> bytes:
     return bytes.fromhex(value[2:]) if value.startswith("\\x") else base64.b64decode(value)
 
 
+def text(value: Any) -> object:
+    """A `numeric` without a scale is stored as text, without trailing zeros."""
+    if isinstance(value, Decimal | int):
+        return format(Decimal(value).normalize(Context(prec=100)), "f")
+    return value.decode() if isinstance(value, bytes) else value
+
+
 def real(value: Any, is_float: bool) -> object:
     number = struct.unpack("f", struct.pack("f", float(value)))[0] if is_float else float(value)
     return "NaN" if math.isnan(number) else number
@@ -71,7 +78,7 @@ def canonical(value: Any, kind: types.IcebergType) -> object:
         types.TimestampType: timestamp,
         types.TimestamptzType: timestamp,
         types.BinaryType: binary,
-        types.StringType: lambda it: it.decode() if isinstance(it, bytes) else it,
+        types.StringType: text,
         types.UUIDType: lambda it: uuid.UUID(bytes=it) if isinstance(it, bytes) else uuid.UUID(str(it)),
     }
     return forms.get(type(kind), lambda it: it)(value)

@@ -110,8 +110,21 @@ def what_would_be_wrong_is_refused(node: Node) -> None:
     node.sql(f"CREATE SINK other FROM sums INTO 'iceberg:lake'; INSERT INTO sums VALUES (1, {'9' * 37}.00);")
     node.problem("DESCRIBE SINK other;", "column rate", "casts the column")
 
+    node.sql("CREATE MATERIALIZED VIEW counted AS SELECT count(*) AS n FROM clicks; CREATE STREAM copied WITH (KAFKA_TOPIC='copied') AS SELECT id FROM clicks;")
+    view_topic = next(word for word in node.headwater("topics").split() if "counted" in word.lower() and not word.startswith("_"))
+    for topic, reason in (view_topic, "holds the view"), ("copied", "results of the query"), ("clicks", "may not be included"):
+        node.refuses(f"CREATE SINK letters FROM clicks INTO 'iceberg:lake?dead-letter-topic={topic}';", reason)
+
     status, _ = node.exchange("POST", "/iceberg/v1/namespaces/web/tables/clicks", {"requirements": [], "updates": []})
     must(status == 403, f"a commit to the catalog gives {status}")
+
+
+def a_missed_field_is_a_difference(node: Node, readers: Readers) -> None:
+    node.sql("CREATE STREAM styled (`orderId` INT) WITH (KAFKA_TOPIC='styled', PARTITIONS=1, VALUE_FORMAT='JSON'); INSERT INTO styled VALUES (1);"
+             "CREATE STREAM missed (order_id INT) WITH (KAFKA_TOPIC='styled', VALUE_FORMAT='JSON'); CREATE SINK missed FROM missed INTO 'iceberg:lake' TABLE web.missed;")
+    must("1 row" in node.sql("SELECT * FROM missed WHERE order_id IS NULL;"), "a SELECT reads the field")
+    readers.await_rows("web.missed", lambda _: [{"order_id": None}])
+    must("order_id" in (output := node.headwater("connectors", "verify", "missed", codes=(1,))), output)
 
 
 def an_empty_topic_empties_its_table(node: Node, readers: Readers) -> None:
@@ -131,6 +144,7 @@ def run(checks: Checks, work: Path) -> None:
         checks.check("streams: a sink with an empty topic removes the stale rows", an_empty_topic_empties_its_table, node, readers)
         checks.check("streams: Protobuf is written as a SELECT reads it", protobuf_is_written_as_it_is_read, node, readers)
         checks.check("streams: so are the other formats, and headers", other_formats_are_written_as_they_are_read, node, readers)
+        checks.check("streams: verify finds a field that misses its column", a_missed_field_is_a_difference, node, readers)
         checks.check("streams: what would be wrong is refused", what_would_be_wrong_is_refused, node)
 
 

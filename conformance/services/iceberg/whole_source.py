@@ -80,8 +80,36 @@ def the_definition_is_exported(node: Node) -> None:
     directory = node.directory / "exported"
     node.headwater("apply", "--export", str(directory))
     script = "".join(path.read_text() for path in directory.rglob("*.sql"))
-    must(script.count("CREATE SINK") == 2 and 'SCHEMA "shop_history" WITH HISTORY' in script, script)
+    must(script.count("CREATE SINK") == script.count(FAST) == 2 and 'SCHEMA "shop_history" WITH HISTORY' in script, script)
     node.headwater("apply", str(directory), "--check")
+
+
+def drift_is_found(node: Node, shop: Shop) -> None:
+    directory = node.directory / "declared"
+    directory.mkdir()
+
+    def apply(script: str, code: int, words: str, *options: str) -> None:
+        (directory / "lake.sql").write_text(script)
+        output = node.headwater("apply", str(directory), *options, codes=(code,))
+        must(words in output, output)
+
+    whole = source(shop) + CURRENT
+    apply(whole, 0, "matches", "--check")
+    apply(whole.replace("ALL TABLES", "TABLES (items)"), 1, "also captures each new table", "--prune")
+    apply(whole.replace("ALL TABLES", "ALL TABLES EXCEPT (later)"), 1, "does not leave out later")
+    apply(whole.replace(f"?{FAST}", ""), 1, "Declare those parameters")
+    for statement, change in ("DROP SINK lake_orders;", "add the tables public.orders"), ("ALTER SINK lake_customers SET URL 'iceberg:lake';", "set its URL"):
+        node.sql(statement)
+        apply(whole, 3, change, "--check")
+        apply(whole, 0, change)
+        apply(whole, 0, "matches", "--check")
+
+    node.sql("ALTER SOURCE shop DROP TABLES (secrets);")
+    apply(whole, 1, "leaves out public.secrets")
+    apply(whole.replace("ALL TABLES", "ALL TABLES EXCEPT (public.secrets)"), 0, "matches", "--check")
+
+    node.sql("CREATE STREAM events (id INT) WITH (KAFKA_TOPIC='events', PARTITIONS=1, VALUE_FORMAT='JSON');")
+    node.refuses("CREATE SINK letters FROM events INTO 'iceberg:lake?dead-letter-topic=shop.public.items';", "of the source SHOP")
 
 
 def statements_apply_to_every_table(node: Node, shop: Shop, readers: Readers) -> None:
@@ -97,7 +125,8 @@ def statements_apply_to_every_table(node: Node, shop: Shop, readers: Readers) ->
 
     output = node.sql("ALTER SINK lake ADD TABLES (rates);")
     must("does not write the table RATES yet" in output, output)
-    node.shows("SHOW SINKS;", "does not write the table RATES yet")
+    node.shows("SHOW SINKS;", "LAKE: The sink LAKE does not write the table RATES yet")
+    must("RATES" not in (output := node.sql("DESCRIBE SINK lake_billing_orders; DESCRIBE SINK lake_customers;")), output)
     node.sql("DROP SINK lake DELETE TABLES; DROP SOURCE shop;")
     must(not listed(readers), f"these tables remain: {listed(readers)}")
 
@@ -108,6 +137,7 @@ def run(checks: Checks, work: Path) -> None:
         checks.check("source: all tables are checked, and then written", all_tables_are_checked_and_written, node, shop, readers)
         checks.check("source: changes and new tables follow, also into the history", changes_and_new_tables_follow, node, shop, readers)
         checks.check("source: the export has one statement for each sink", the_definition_is_exported, node)
+        checks.check("source: apply finds other tables and URLs", drift_is_found, node, shop)
         checks.check("source: statements apply to every table", statements_apply_to_every_table, node, shop, readers)
 
 

@@ -29,6 +29,7 @@ pub(crate) const CDC_FIELD: &str = "iceberg.tables.cdc-field";
 pub(crate) const ON_NULL: &str = "behavior.on.null.values";
 pub(crate) const LOCATION: &str = "iceberg.tables.auto-create-location";
 pub(crate) const ROUNDS_DECIMALS: &str = "iceberg.tables.round-decimals";
+pub(crate) const ROUNDS_NUMBERS: &str = "headwater.round.numbers";
 const OMITTED_FIELDS: &str = "headwater.table.omitted.fields";
 const HEADER_CONVERTER: &str = "header.converter";
 const BUFFER_BYTES: &str = "iceberg.buffer-bytes";
@@ -264,6 +265,7 @@ settings! {
         key_converter: Option<String> = external("key.converter");
         value_converter: Option<String> = external("value.converter");
         header_converter: Option<String> = external(HEADER_CONVERTER);
+        rounds_numbers: bool = external(ROUNDS_NUMBERS).map(is_true);
         /// The columns of the table, as JSON. CREATE SINK sets this.
         columns: Option<String> = string(TABLE_COLUMNS).low();
         /// Whether the table also loses the columns that the records no longer have.
@@ -286,6 +288,11 @@ settings! {
 impl Config {
     pub(crate) fn keeps_history(&self) -> bool {
         self.history_lag.is_some()
+    }
+
+    /// Whether the input is a stream, whose sink can have a dead-letter topic.
+    pub(crate) fn reads_stream(&self) -> bool {
+        self.appends && !self.keeps_history()
     }
 
     /// Whether a text value is an Avro string, and not JSON.
@@ -476,6 +483,10 @@ pub(crate) fn implied(properties: &Properties) -> Properties {
         ]));
     }
     implied
+}
+
+fn is_true(text: String) -> bool {
+    text.trim().eq_ignore_ascii_case("true")
 }
 
 fn is_class(converter: Option<&String>, name: &str) -> bool {

@@ -46,6 +46,14 @@ pub(crate) struct TableWriter {
     maintenance: Maintenance,
 }
 
+/// The schema that a record needs. The table gets it only if it accepts that record.
+struct Evolution {
+    schema: Schema,
+    last_column_id: i32,
+    /// Whether the key has a new column, so that the earlier rows must go.
+    truncates: bool,
+}
+
 impl TableWriter {
     pub(crate) async fn open(table: Table) -> Result<Self> {
         table.require_storage()?;
@@ -85,18 +93,19 @@ impl TableWriter {
     /// Buffers a record. A data error means that the record does not fit the table.
     /// `is_ordered` says that all records of the table come from this one's partition.
     pub(crate) async fn add(&mut self, record: &SinkRecord, is_ordered: bool) -> Result<()> {
-        if let Some(shape) = self.mapper.new_shape(&record.record, &self.schema)? {
-            Box::pin(self.follow(&shape, &record.record)).await?;
+        let mut evolution = None;
+        let operation = match self.read(record, &mut evolution) {
+            Ok(operation) => operation,
+            Err(error) => {
+                if evolution.is_some() {
+                    self.mapper.forget_shapes();
+                }
+                return Err(error);
+            }
+        };
+        if let Some(evolution) = evolution {
+            Box::pin(self.adopt(evolution)).await?;
         }
-
-        // A record without a schema shows only by its values that it needs other columns.
-        let mut operation = self.mapper.read(record, &self.schema)?;
-        if !self.mapper.omitted.is_empty() && self.evolves() {
-            let shape = self.mapper.inferred_shape(&record.record, &self.schema)?;
-            Box::pin(self.follow(&shape, &record.record)).await?;
-            operation = self.mapper.read(record, &self.schema)?;
-        }
-        self.mapper.require_all_values(record)?;
         self.check_compaction(record);
 
         let (mut row, unchanged, is_delete) = match operation {
@@ -124,6 +133,28 @@ impl TableWriter {
         }
         self.buffered_bytes += self.upserts.add(row, unchanged, is_delete);
         Ok(())
+    }
+
+    /// Reads a record with the schema that it needs, which is in `evolution` if it is another one.
+    fn read(
+        &mut self,
+        record: &SinkRecord,
+        evolution: &mut Option<Evolution>,
+    ) -> Result<Operation> {
+        if let Some(shape) = self.mapper.new_shape(&record.record, &self.schema)? {
+            self.follow(&shape, &record.record, evolution)?;
+        }
+
+        // A record without a schema shows only by its values that it needs other columns.
+        let schema = evolution.as_ref().map_or(&self.schema, |it| &it.schema);
+        let mut operation = self.mapper.read(record, schema)?;
+        if !self.mapper.omitted.is_empty() && self.evolves() {
+            let shape = self.mapper.inferred_shape(&record.record, schema)?;
+            self.follow(&shape, &record.record, evolution)?;
+            let schema = evolution.as_ref().map_or(&self.schema, |it| &it.schema);
+            operation = self.mapper.read(record, schema)?;
+        }
+        self.mapper.require_all_values(record).map(|()| operation)
     }
 
     /// Buffers the first of a JSON stream's records, as far as they are plain, and counts them.
@@ -157,13 +188,22 @@ impl TableWriter {
         settings.config.evolves == Some(true) || settings.declared.is_some()
     }
 
-    /// Changes the schema for the records of another shape.
-    async fn follow(&mut self, shape: &Shape, record: &Record) -> Result<()> {
+    /// Begins or extends an evolution for the records of another shape.
+    fn follow(
+        &mut self,
+        shape: &Shape,
+        record: &Record,
+        evolution: &mut Option<Evolution>,
+    ) -> Result<()> {
         if !self.evolves() {
             return Ok(());
         }
 
-        let kept = self.without_retyped_columns(record)?;
+        let (schema, mut last_column_id, truncates) = match evolution.as_ref() {
+            Some(it) => (&it.schema, it.last_column_id, it.truncates),
+            None => (&self.schema, self.last_column_id, false),
+        };
+        let kept = self.without_retyped_columns(record, schema)?;
         let config = &self.table.catalog.settings.config;
         let (name, replaces_columns) = (&self.table.name, config.replaces_columns());
         let rules = Rules {
@@ -172,10 +212,9 @@ impl TableWriter {
             partition_sources: &self.table.metadata().partition_sources(),
         };
 
-        let mut last_column_id = self.last_column_id;
         let wanted = self.mapper.wanted_columns(shape, &kept)?;
         let evolved = evolve(&kept, &wanted, rules, &mut last_column_id);
-        if evolved == self.schema {
+        if evolved == *schema {
             return Ok(());
         }
 
@@ -184,28 +223,35 @@ impl TableWriter {
         let has_rows = self.table.metadata().current_snapshot_id.is_some()
             || self.buffered_bytes > 0
             || self.staged_since.is_some();
-        match (has_new_key && has_rows, replaces_columns) {
-            (false, _) => self.stage().await?,
-            (true, true) => self.truncate(),
-            (true, false) => {
-                return Err(ConnectError::fatal(format!(
-                    "The records' key has a column that the rows of {name} lack, so they could not \
-                     be replaced. Set iceberg.tables.default-id-columns, or use another table."
-                )));
-            }
+        let truncates = truncates || has_new_key && has_rows;
+        if truncates && !replaces_columns {
+            return Err(ConnectError::fatal(format!(
+                "The records' key has a column that the rows of {name} lack, so they could not be \
+                 replaced. Set iceberg.tables.default-id-columns, or use another table."
+            )));
         }
 
-        (self.schema, self.last_column_id) = (evolved, last_column_id);
+        *evolution = Some(Evolution { schema: evolved, last_column_id, truncates });
         self.mapper.forget_columns();
+        Ok(())
+    }
+
+    /// The buffered rows have the former schema, so they are written first.
+    async fn adopt(&mut self, evolution: Evolution) -> Result<()> {
+        match evolution.truncates {
+            true => self.truncate(),
+            false => self.stage().await?,
+        }
+        (self.schema, self.last_column_id) = (evolution.schema, evolution.last_column_id);
         Ok(())
     }
 
     /// Iceberg cannot change the kind of a type, so such a column is dropped and added with a new id.
     /// The source writes all rows again after the migration, as it does for a renamed column.
-    fn without_retyped_columns(&self, record: &Record) -> Result<Schema> {
-        let mut kept = self.schema.clone();
-        for (at, _) in self.mapper.retyped_columns(record, &self.schema) {
-            let column = &self.schema.fields[at];
+    fn without_retyped_columns(&self, record: &Record, schema: &Schema) -> Result<Schema> {
+        let mut kept = schema.clone();
+        for (at, _) in self.mapper.retyped_columns(record, schema) {
+            let column = &schema.fields[at];
             let alone = Schema { fields: vec![column.clone()], ..Schema::default() };
             if self.table.metadata().partition_sources().iter().any(|id| alone.find(*id).is_some())
             {

@@ -27,6 +27,12 @@ impl Mapper {
 
         let columns = self.catalog.settings.declared.iter().flatten();
         self.declared_positions = columns.map(|it| self.position(schema, &it.name)).collect();
+        let columns = self.catalog.settings.declared.iter().flatten();
+        for (column, position) in columns.zip(&self.declared_positions) {
+            let Some(at) = position else { continue };
+            self.conversion.names.declare(&schema.fields[*at], &column.schema);
+        }
+
         self.key = self.declared(Part::Key).filter_map(|(_, position)| position).collect();
         self.key.sort_unstable();
         self.json_columns = JsonColumns::new(self.declared(Part::Value));

@@ -36,7 +36,7 @@ impl Mapper {
             // A cell has no type of its own, so any spelling of a number is that number.
             let is_literal = match ty {
                 _ if is_number(ty) => trimmed.parse::<f64>().is_ok(),
-                _ => is_temporal(ty) && text.parse::<i64>().is_ok(),
+                _ => is_temporal(ty) && text.parse().is_ok_and(f64::is_finite),
             };
             let input =
                 if is_literal { Input::Json(trimmed, None) } else { Input::Value(&value, None) };

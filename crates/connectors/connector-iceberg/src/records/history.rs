@@ -32,6 +32,13 @@ fn kind(ty: &Type) -> String {
     }
 }
 
+fn kind_of(field: &Field) -> String {
+    match types::has_numbers_as_text(field) {
+        true => kind(&field.ty).replace("string", "numeric"),
+        false => kind(&field.ty),
+    }
+}
+
 impl Mapper {
     /// The name of a field's column, which the table may still lack.
     pub(super) fn column_of<'a>(
@@ -43,8 +50,8 @@ impl Mapper {
         let position = self.position(schema, name).filter(|_| self.config().keeps_history());
         let Some(column) = position.map(|at| &schema.fields[at]) else { return name.into() };
 
-        match kind(&types::type_of(&field.schema)) {
-            own if own == kind(&column.ty) => column.name.as_str().into(),
+        match kind_of(&types::field(name, &field.schema)) {
+            own if own == kind_of(column) => column.name.as_str().into(),
             own => format!("{}__{own}", column.name).into(),
         }
     }

@@ -2,10 +2,10 @@
 //!
 //! A null, an empty array and an empty object say nothing of their type, and get no column yet.
 
-use headwater_connect_data::Value;
+use headwater_connect_data::{Result, Value};
 use headwater_iceberg::schema::{Field, Type};
 
-use super::names::Names;
+use super::names::{Names, Sources};
 use super::types::type_of;
 use super::values::{Input, Member};
 
@@ -93,22 +93,35 @@ pub(super) fn has_data(input: Input<'_>, depth: usize) -> bool {
             || parts().is_none_or(|parts| parts.iter().any(|it| has_data(*it, depth + 1))))
 }
 
-/// Whether a value has data in a nested field that its column lacks.
-pub(super) fn has_unknown_member(input: Input<'_>, ty: &Type, names: &Names) -> bool {
+/// Whether a value has data in a nested field that its column lacks. It fails if two of its fields
+/// would share a nested column.
+pub(super) fn has_unknown_member(input: Input<'_>, ty: &Type, names: &Names) -> Result<bool> {
     let members = || input.members().unwrap_or_default();
+    let mut is_found = false;
     match ty {
         Type::List(item) => {
-            input.items().into_iter().flatten().any(|it| has_unknown_member(it, &item.ty, names))
+            for it in input.items().into_iter().flatten() {
+                is_found |= has_unknown_member(it, &item.ty, names)?;
+            }
         }
         Type::Map(entry) => {
-            members().iter().any(|(_, it)| has_unknown_member(*it, &entry[1].ty, names))
+            for (_, it) in members() {
+                is_found |= has_unknown_member(it, &entry[1].ty, names)?;
+            }
         }
         Type::Struct(fields) => {
-            members().iter().any(|(name, it)| match names.nested(fields, name) {
-                Some(at) => has_unknown_member(*it, &fields[at].ty, names),
-                None => has_data(*it, 0),
-            })
+            let mut sources = Sources::new(fields);
+            for (name, it) in &members() {
+                is_found |= match names.nested(fields, name) {
+                    Some(at) => {
+                        sources.note(at, name)?;
+                        has_unknown_member(*it, &fields[at].ty, names)?
+                    }
+                    None => has_data(*it, 0),
+                };
+            }
         }
-        _ => false,
+        _ => {}
     }
+    Ok(is_found)
 }

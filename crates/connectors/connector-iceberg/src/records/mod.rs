@@ -34,7 +34,7 @@ use std::sync::Arc;
 
 use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{
-    self as connect, ConnectError, Record, Result, SchemaCache, Struct, Value,
+    self as connect, ConnectError, Record, Result, SchemaCache, SchemaType, Struct, Value,
 };
 use headwater_connector_api::SinkRecord;
 use headwater_iceberg::datum::{Datum, Row};
@@ -48,7 +48,7 @@ use growth::AddedFields;
 use inference::{has_data, has_unknown_member};
 use json_row::JsonColumns;
 use kinds::{Origin, accepts};
-use names::{Names, two_fields};
+use names::{Names, Sources, two_fields};
 pub(crate) use routing::{Route, route};
 pub(crate) use shapes::Shape;
 pub(crate) use types::{RECORD_COLUMNS, added_columns, decimal_refusal, declared_fields};
@@ -116,6 +116,7 @@ impl Mapper {
                 defaults: config.defaults,
                 names,
                 rounds_decimals: config.rounds_decimals,
+                rounds_numbers: config.rounds_numbers,
             },
             written_schemas: SchemaCache::default(),
             source_names: declared
@@ -168,7 +169,19 @@ impl Mapper {
 
     /// Whether a migration lies between a field of a captured table and its column.
     fn is_retyped(&self, field: &connect::Field, column: &Field) -> bool {
-        self.config().replaces_columns() && !accepts(&column.ty, &field.schema, &self.conversion)
+        // Any text column accepts a `numeric`, because a user may have edited its comment.
+        let was_text = || {
+            let mut declared = self.catalog.settings.declared.iter().flatten();
+            !types::has_numbers_as_text(column)
+                && declared.any(|it| {
+                    it.name == column.name && it.schema.schema_type() == SchemaType::String
+                })
+        };
+        let is_text_now_numeric = || {
+            column.ty == Type::String && types::has_variable_decimals(&field.schema) && was_text()
+        };
+        self.config().replaces_columns()
+            && (!accepts(column, &field.schema, &self.conversion) || is_text_now_numeric())
     }
 
     /// The columns of a captured table to whose fields the record gives another kind of type, each
@@ -304,16 +317,11 @@ impl Mapper {
             return Ok(());
         }
 
-        // JSON may repeat a name, of which the last value counts.
         let members = value.members().ok_or_else(|| self.not_a_row())?;
-        let mut sources = vec![None; row.len()];
+        let mut sources = Sources::new(&schema.fields);
         for (name, input) in &members {
             let position = self.position(schema, name);
-            if let Some(at) = position
-                && sources[at].replace(name).is_some_and(|earlier| earlier != name)
-            {
-                return Err(two_fields(&schema.fields[at].name));
-            }
+            position.map_or(Ok(()), |at| sources.note(at, name))?;
             self.store((name, *input), position, schema, (row, &mut markers))?;
         }
         Ok(())
@@ -336,8 +344,10 @@ impl Mapper {
             }
             (Some(at), _) => {
                 let column = &schema.fields[at];
+                let is_partial = self.is_plain()
+                    && has_unknown_member(input, &column.ty, &self.conversion.names)?;
                 row[at] = self.convert(input, column)?;
-                self.is_plain() && has_unknown_member(input, &column.ty, &self.conversion.names)
+                is_partial
             }
         };
 
@@ -366,7 +376,7 @@ impl Mapper {
     fn convert(&self, input: Input<'_>, column: &Field) -> Result<Datum> {
         if let Input::Value(value, Some(of_value)) = input
             && !value.is_null()
-            && !accepts(&column.ty, of_value, &self.conversion)
+            && !accepts(column, of_value, &self.conversion)
         {
             return Err(self.other_kind(column, &types::type_of(of_value)));
         }
@@ -399,6 +409,14 @@ impl Mapper {
         for (index, (datum, position)) in values.into_iter().zip(positions).enumerate() {
             let Some(at) = position else { continue };
             let column = &schema.fields[at];
+            if !row[at].is_null() {
+                return Err(ConnectError::data(format!(
+                    "The record has a field for the column {}, which {} fills. Rename that field \
+                     with the transform ReplaceField.",
+                    column.name,
+                    crate::settings::RECORD_COLUMNS
+                )));
+            }
             row[at] = match datum {
                 Some(datum) if column.ty == COLUMNS[index].1 => datum,
                 _ => self.convert(Input::Value(&record_value(record, index), None), column)?,

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Result, Schema};
 use headwater_iceberg::metadata::Metadata;
-use headwater_iceberg::schema::Field;
+use headwater_iceberg::schema::{Field, Type};
 use serde::Deserialize;
 
 use crate::settings::IGNORES_CASE;
@@ -27,6 +27,8 @@ pub(super) struct Names {
     ignores_case: bool,
     /// The names that the table's mapping has for each field id.
     mapped: BTreeMap<i32, Vec<String>>,
+    /// The spelling that SQL has for each nested field id. As in a SELECT, it takes precedence.
+    declared: BTreeMap<i32, String>,
 }
 
 pub(super) fn differ_only_in_case(left: &str, right: &str) -> bool {
@@ -39,9 +41,29 @@ pub(super) fn two_fields(column: &str) -> ConnectError {
     ))
 }
 
+/// The name of the member from which each column has got its value.
+pub(super) struct Sources<'a> {
+    columns: &'a [Field],
+    names: Vec<Option<&'a str>>,
+}
+
+impl<'a> Sources<'a> {
+    pub(super) fn new(columns: &'a [Field]) -> Self {
+        Self { columns, names: vec![None; columns.len()] }
+    }
+
+    /// JSON may repeat a name, of which the last value counts. Another name would lose a value.
+    pub(super) fn note(&mut self, at: usize, name: &'a str) -> Result<()> {
+        match self.names[at].replace(name) {
+            Some(earlier) if earlier != name => Err(two_fields(&self.columns[at].name)),
+            _ => Ok(()),
+        }
+    }
+}
+
 impl Names {
     pub(super) fn new(ignores_case: bool) -> Self {
-        Self { ignores_case, mapped: BTreeMap::new() }
+        Self { ignores_case, ..Self::default() }
     }
 
     pub(super) fn read_mapping(&mut self, table: &Metadata) -> Result<()> {
@@ -54,6 +76,25 @@ impl Names {
             pending.extend(fields);
         }
         Ok(())
+    }
+
+    /// Notes the names of the nested fields that a column was declared with.
+    pub(super) fn declare(&mut self, column: &Field, declared: &Schema) {
+        if let Type::Struct(columns) = &column.ty {
+            for field in declared.fields() {
+                let Some(at) = self.nested(columns, &field.name) else { continue };
+                self.declared.insert(columns[at].id, field.name.to_string());
+                self.declare(&columns[at], &field.schema);
+            }
+        } else if let Some((item, schema)) =
+            column.ty.children().last().zip(declared.value_schema())
+        {
+            self.declare(item, schema);
+        }
+    }
+
+    fn spelling<'a>(&'a self, column: &'a Field) -> &'a str {
+        self.declared.get(&column.id).unwrap_or(&column.name)
     }
 
     fn is_mapped(&self, column: &Field, name: &str) -> bool {
@@ -77,17 +118,19 @@ impl Names {
         self.position(columns, name, true)
     }
 
-    /// The last of these fields that a nested column reads.
+    /// The last of these fields that one of a struct's columns reads.
     pub(super) fn field<'a, T>(
         &self,
-        column: &Field,
+        (column, siblings): (&Field, &[Field]),
         fields: &'a [T],
         name: impl Fn(&T) -> &str,
     ) -> Option<&'a T> {
         let find = |matches: &dyn Fn(&str) -> bool| fields.iter().rfind(|it| matches(name(it)));
-        (fields.iter().rfind(|it| name(it) == column.name))
+        let is_taken = |name: &str| siblings.iter().any(|it| self.spelling(it) == name);
+        let own = self.spelling(column);
+        (fields.iter().rfind(|it| name(it) == own))
             .or_else(|| find(&|it| self.is_mapped(column, it)))
-            .or_else(|| find(&|it| differ_only_in_case(it, &column.name)))
+            .or_else(|| find(&|it| differ_only_in_case(it, own) && !is_taken(it)))
     }
 
     /// Refuses a field that would need a second column with the same name apart from its case.

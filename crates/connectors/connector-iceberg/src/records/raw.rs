@@ -42,6 +42,11 @@ impl Mapper {
             if !self.key.is_empty() {
                 self.key.iter().for_each(|at| row[*at] = Datum::Null);
                 let key = converter.deserialize(record.key).ok()?;
+                // The worker refuses a key in which the converter has replaced invalid bytes.
+                key.value
+                    .as_str()
+                    .is_none_or(|it| Some(it.as_bytes()) == record.key)
+                    .then_some(())?;
                 self.fill_declared_key(&key, schema, &mut row).ok()?;
             }
 

@@ -6,7 +6,7 @@
 use headwater_connect_data::BigDecimal;
 use headwater_connect_data::bigdecimal::{RoundingMode, ToPrimitive as _};
 use headwater_iceberg::datum::Datum;
-use headwater_iceberg::schema::Type;
+use headwater_iceberg::schema::{MAX_PRECISION, Type};
 
 use super::kinds::Origin;
 use super::values::{self, Conversion, Input, MAX_NUMBER_BYTES, MICROSECOND};
@@ -24,10 +24,18 @@ pub(super) fn rounded(input: Input<'_>, ty: &Type, conversion: &Conversion) -> O
                 Input::Value(value, schema) if let Some(count) = value.as_i64() => {
                     i128::from(count) * values::unit(schema, ty)
                 }
+                // SQL writes microseconds as a fraction of its milliseconds.
+                Input::Json(text, _) if !text.starts_with('"') => {
+                    let nanos = values::unscaled(&number(input)?, MAX_PRECISION, 6)?;
+                    return values::time(nanos - nanos.rem_euclid(MICROSECOND), ty);
+                }
                 _ => values::parse_time(&input.text()?, ty)?,
             };
             let cut = nanos.rem_euclid(MICROSECOND);
             values::time(nanos - cut, ty).filter(|_| cut > 0)
+        }
+        Type::Float | Type::Double if conversion.rounds_numbers && input.text().is_none() => {
+            values::parse(&number(input)?.to_scientific_notation(), ty)
         }
         Type::Decimal { scale, .. } => {
             let number = number(input)?;

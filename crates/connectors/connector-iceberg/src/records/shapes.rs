@@ -1,14 +1,15 @@
 //! Finds the columns that records need, for a new table and for the evolution of its schema.
 
 use headwater_change_events::column_names;
-use headwater_connect_data::{self as connect, ConnectError, Record, Result, Value};
+use headwater_connect_data::{self as connect, ConnectError, ErrorKind, Record, Result, Value};
 use headwater_connector_api::{Choice, SinkRecord};
-use headwater_iceberg::evolution::holds;
-use headwater_iceberg::schema::{Field, Schema};
+use headwater_iceberg::evolution::{holds, new_schema};
+use headwater_iceberg::schema::{Field, Schema, Type};
 
 use super::events::Event;
 use super::inference::{self, MAX_DEPTH, MAX_FIELDS};
 use super::keys::key_members;
+use super::kinds::is_number;
 use super::values::Input;
 use super::{Mapper, added_columns, declared_fields, types};
 use crate::settings::EVOLVES;
@@ -103,7 +104,12 @@ impl Mapper {
         let declared = declared_fields(columns, Vec::new())?;
 
         let fields = shape.fields.iter().map(|field| {
-            let is_wider = |it: &&Field| holds(&it.ty, &field.ty);
+            let is_wider = |it: &&Field| {
+                it.doc == field.doc && holds(&it.ty, &field.ty)
+                    || types::has_numbers_as_text(it)
+                        && it.ty == Type::String
+                        && is_number(&field.ty)
+            };
             let found = declared.iter().find(|it| it.name == field.name).filter(is_wider);
             found.filter(|_| self.position(schema, &field.name).is_none()).unwrap_or(field)
         });
@@ -111,27 +117,59 @@ impl Mapper {
     }
 
     /// The columns for the first of these records; `None` if it has no row. If it has no schema,
-    /// the others contribute, so that a first price of 10 does not make its column an integer.
+    /// the others contribute, so that a first price of 10 does not make its column an integer. A
+    /// record that the table would refuse contributes nothing.
     pub(crate) fn columns_of_new_table(
         &mut self,
         records: &[SinkRecord],
     ) -> Result<Option<Vec<Field>>> {
-        let (first, table) = (&records[0].record, &Schema::default());
-        if let Some(shape) = self.new_shape(first, table)? {
-            return Ok(Some(shape.fields));
+        let (first, table) = (&records[0], &Schema::default());
+        if let Some(Shape { fields, .. }) = self.new_shape(&first.record, table)? {
+            return self.check(first, &new_schema(&fields)).map(|()| Some(fields));
         }
-        let Event::Write(row) = self.event(first, table)? else { return Ok(None) };
+        let Event::Write(row) = self.event(&first.record, table)? else { return Ok(None) };
         row.members().ok_or_else(|| self.not_a_row())?;
 
-        let mut fields = Vec::new();
-        for SinkRecord { record, .. } in records.iter().take(MAX_SAMPLES) {
-            let Ok(Event::Write(row)) = self.event(record, table) else { continue };
-            let key = key_members(record).filter(|_| self.uses_record_key());
-            for members in [row.members(), key].iter().flatten() {
-                inference::extend(&mut fields, members, &self.conversion.names, 0);
+        // Without this check, each of many bad records would have all the later ones examined.
+        if let Ok(own) = self.inferred_columns(&[first]) {
+            self.check(first, &new_schema(&own))?;
+        }
+
+        let mut samples = Vec::from_iter(records.iter().take(MAX_SAMPLES));
+        loop {
+            let fields = self.inferred_columns(&samples)?;
+            let (schema, count) = (new_schema(&fields), samples.len());
+            samples.retain(|it| self.check(it, &schema).is_ok());
+            if samples.len() == count || samples.is_empty() {
+                return Ok(Some(fields));
             }
         }
-        types::complete(fields, added_columns(self.config())).map(Some)
+    }
+
+    fn inferred_columns(&self, records: &[&SinkRecord]) -> Result<Vec<Field>> {
+        let (mut fields, names) = (Vec::new(), &self.conversion.names);
+        for SinkRecord { record, .. } in records {
+            let Ok(Event::Write(row)) = self.event(record, &Schema::default()) else { continue };
+            let key = key_members(record).filter(|_| self.uses_record_key());
+            for members in [row.members(), key].iter().flatten() {
+                inference::extend(&mut fields, members, names, 0);
+            }
+        }
+
+        // Only the record that has a field with the name of an added column is at fault.
+        let added = added_columns(self.config());
+        fields.retain(|field| names.nested(&added, &field.name).is_none());
+        types::complete(fields, added)
+    }
+
+    /// Fails if this would be a bad record in a table with this schema.
+    fn check(&mut self, record: &SinkRecord, schema: &Schema) -> Result<()> {
+        self.forget_columns();
+        let outcome = self.read(record, schema).and_then(|_| match self.config().evolves {
+            Some(true) => self.require_all_values(record),
+            _ => Ok(()),
+        });
+        outcome.or_else(|error| if error.kind() == ErrorKind::Data { Err(error) } else { Ok(()) })
     }
 
     /// Fails if [`Self::read`] has left out a value of this record, unless the user has chosen that.

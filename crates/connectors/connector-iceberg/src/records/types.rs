@@ -11,6 +11,8 @@ use crate::settings::Config;
 const MIN_WHOLE_DIGITS: u32 = 18;
 const MAX_SCALE: u32 = MAX_PRECISION - MIN_WHOLE_DIGITS;
 pub(super) const VARIABLE_DECIMAL: &str = "data.VariableScaleDecimal";
+/// The comment of a column for decimals without a scale, since no type of Iceberg holds them all.
+const NUMBERS_AS_TEXT: &str = "Exact numbers as text";
 
 /// The columns that say which record a row is, in the order of their values.
 pub(crate) const RECORD_COLUMNS: [(&str, Type); 4] = [
@@ -31,11 +33,9 @@ pub(super) fn avro_type(schema: &Schema) -> &str {
 }
 
 /// The digits of a decimal schema before and after the point. Those before are unknown if the
-/// schema has no precision, and a decimal with a variable scale has any number after it.
+/// schema has no precision.
 fn decimal_digits(schema: &Schema) -> Option<(Option<u32>, u32)> {
-    let Some(Logical::Decimal { scale }) = schema.logical() else {
-        return (debezium_name(schema) == VARIABLE_DECIMAL).then_some((None, u32::MAX));
-    };
+    let Some(Logical::Decimal { scale }) = schema.logical() else { return None };
     let precision =
         schema.parameter("connect.decimal.precision").and_then(|it| it.parse::<i32>().ok());
     let whole = precision.map(|precision| precision.saturating_sub(scale).max(0).unsigned_abs());
@@ -48,8 +48,23 @@ fn exact_decimal((whole, scale): (Option<u32>, u32)) -> Option<Type> {
     Some(Type::Decimal { precision: precision.max(1), scale })
 }
 
+/// Whether the values of a schema, or the items of its lists and maps, are decimals without a scale.
+pub(super) fn has_variable_decimals(schema: &Schema) -> bool {
+    debezium_name(schema) == VARIABLE_DECIMAL
+        || schema.value_schema().is_some_and(has_variable_decimals)
+}
+
+/// Whether a column was created for such decimals, so that its texts count as numbers.
+pub(super) fn has_numbers_as_text(column: &Field) -> bool {
+    column.doc.as_deref() == Some(NUMBERS_AS_TEXT)
+}
+
 pub(super) fn field(name: &str, schema: &Schema) -> Field {
-    Field { is_required: !schema.is_optional(), ..Field::new(name, type_of(schema)) }
+    Field {
+        is_required: !schema.is_optional(),
+        doc: has_variable_decimals(schema).then(|| NUMBERS_AS_TEXT.to_owned()),
+        ..Field::new(name, type_of(schema))
+    }
 }
 
 pub(super) fn type_of(schema: &Schema) -> Type {
@@ -71,6 +86,7 @@ pub(super) fn type_of(schema: &Schema) -> Type {
             _,
         ) => Type::Timestamp,
         (_, "data.Uuid", _) => Type::Uuid,
+        (_, VARIABLE_DECIMAL, _) => Type::String,
         (.., SchemaType::Boolean) => Type::Boolean,
         (.., SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => Type::Int,
         // Nanoseconds stay a long, which holds them all.
@@ -138,17 +154,19 @@ pub(super) fn declared_type(schema: &Schema) -> Type {
 
 /// The fields of the columns that CREATE SINK has declared.
 pub(crate) fn declared_fields(columns: &[Column], added: Vec<Field>) -> Result<Vec<Field>> {
-    let fields =
-        columns.iter().map(|column| Field::new(&column.name, declared_type(&column.schema)));
+    let fields = columns.iter().map(|Column { name, schema, .. }| Field {
+        is_required: false,
+        ty: declared_type(schema),
+        ..field(name, schema)
+    });
     complete(fields.collect(), added)
 }
 
 /// Why CREATE SINK refuses a column, if it has a decimal that neither fits 38 digits nor leaves 18
-/// of them before the point. A decimal without a scale is refused only at a value that does not fit.
+/// of them before the point.
 pub(crate) fn decimal_refusal(Column { name, schema, .. }: &Column) -> Option<String> {
     fn is_too_wide(schema: &Schema) -> bool {
         match decimal_digits(schema) {
-            Some(_) if debezium_name(schema) == VARIABLE_DECIMAL => false,
             Some(digits) => exact_decimal(digits).is_none() && digits.1 > MAX_SCALE,
             None => {
                 let inner = schema.fields().iter().map(|field| &field.schema);

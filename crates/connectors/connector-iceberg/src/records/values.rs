@@ -9,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use headwater_connect_data::bigdecimal::ToPrimitive as _;
 use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{BigDecimal, Defaults, Logical, Schema, Value, decimal_from_bytes};
+use headwater_connector_api::first_inexact_number;
 use headwater_iceberg::datum::Datum;
 use headwater_iceberg::schema::{Field, Type};
 use jiff::civil::{DateTime, Time};
@@ -28,6 +29,8 @@ const DAY: i128 = 86_400_000 * MILLISECOND;
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// A longer text is not parsed as a number, which would take quadratic time.
 pub(super) const MAX_NUMBER_BYTES: usize = 20_000;
+/// The most digits that PostgreSQL has before the point. A number with more gets an exponent.
+const MAX_PLAIN_DIGITS: u64 = 131_072;
 const FOUR_DIGIT_YEARS_MS: std::ops::Range<i64> = -62_167_219_200_000..253_402_300_800_000;
 const USUAL_MEMBERS: usize = 16;
 /// The days and the milliseconds that Debezium writes for `infinity` and `-infinity`.
@@ -40,6 +43,7 @@ pub(super) struct Conversion {
     pub defaults: Defaults,
     pub names: Names,
     pub rounds_decimals: bool,
+    pub rounds_numbers: bool,
 }
 
 /// A part of a record. JSON stays text until its type is known, so that no number is rounded.
@@ -200,7 +204,7 @@ impl<'a> Input<'a> {
             }
             Self::Json(text, Some(schema)) if has_logical_type(text, schema, &field.ty) => {
                 let value = json::read(text, Some(schema), Options::default()).ok();
-                let value = value.filter(|_| accepts(&field.ty, schema, conversion))?;
+                let value = value.filter(|_| accepts(field, schema, conversion))?;
                 return Input::Value(&value, Some(schema)).convert(field, conversion);
             }
             other => other,
@@ -235,17 +239,19 @@ impl<'a> Input<'a> {
             (_, Type::Struct(fields)) => {
                 let members = input.members()?;
                 let value = |it: &Field| {
-                    let found = conversion.names.field(it, &members, |(name, _)| name);
+                    let found = conversion.names.field((it, fields), &members, |(name, _)| name);
                     found
                         .map_or(Self::Json("null", None), |(_, input)| *input)
                         .convert(it, conversion)
                 };
                 fields.iter().map(value).collect()
             }
-            (_, Type::Timestamp | Type::TimestampTz)
-                if conversion.origin == Origin::Topic && input.has_other_unit() =>
+            (_, Type::Timestamp | Type::TimestampTz) if input.has_other_unit() => return None,
+            // A column that SQL declares as DOUBLE has the nearest value, as in a SELECT.
+            (Self::Json(text, _), ty @ (Type::Float | Type::Double))
+                if conversion.origin != Origin::Declaration && !text.starts_with('"') =>
             {
-                return None;
+                return json_real(text, ty).or_else(|| rounded(input, ty, conversion));
             }
             (_, ty) => return input.exact(ty).or_else(|| rounded(input, ty, conversion)),
         };
@@ -265,15 +271,17 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// Whether an integer without a schema is too large for milliseconds, as Debezium's
+    /// Whether a number without a schema is too large for milliseconds, as Debezium's
     /// microseconds and nanoseconds are.
     fn has_other_unit(self) -> bool {
         let count = match self {
-            Self::Json(text, _) => text.parse().ok(),
+            Self::Json(text, _) => {
+                text.parse().ok().or_else(|| text.parse::<f64>().ok().map(|it| it as i64))
+            }
             Self::Value(value, schema) => value.as_i64().filter(|_| schema.is_none()),
         };
-        let is_finite = |it: &i64| !INFINITE_MILLISECONDS.contains(&i128::from(*it));
-        count.filter(is_finite).is_some_and(|it| !FOUR_DIGIT_YEARS_MS.contains(&it))
+        let is_finite = |ms| !is_infinite(i128::from(ms) * MILLISECOND, &Type::Timestamp);
+        count.is_some_and(|ms| !FOUR_DIGIT_YEARS_MS.contains(&ms) && is_finite(ms))
     }
 }
 
@@ -309,6 +317,9 @@ fn scalar(value: &Value, schema: Option<&Schema>, ty: &Type) -> Option<Datum> {
         }
         (Value::Bytes(bytes), Type::Binary | Type::Fixed(_) | Type::Uuid) => sized(bytes, ty),
         (Value::Decimal(number), Type::Decimal { .. }) => decimal(number, ty),
+        (Value::Decimal(number), Type::String) if schema.is_some() => {
+            Some(Datum::Text(shortest_text(number).into()))
+        }
         (_, Type::Date | Type::Time | Type::Timestamp | Type::TimestampTz) => {
             let nanos = value.epoch_ms().map(|ms| i128::from(ms) * MILLISECOND);
             time(nanos.or_else(|| Some(i128::from(value.as_i64()?) * unit(schema, ty)))?, ty)
@@ -330,16 +341,34 @@ fn exact_real(text: &str, ty: &Type) -> Option<Datum> {
     is_same.then_some(Datum::Real(real))
 }
 
+/// A number of JSON, by the rules for the value that `JsonConverter` would make of it.
+fn json_real(text: &str, ty: &Type) -> Option<Datum> {
+    match text.contains(['.', 'e', 'E']) {
+        false if text.len() <= f32::DIGITS as usize => parse(text, ty),
+        false => exact_real(text, ty),
+        true if first_inexact_number(text).is_some() => None,
+        true => scalar(&Value::Float64(text.parse().ok()?), None, ty),
+    }
+}
+
+/// A decimal without trailing zeros after its point, so that equal numbers have equal texts.
+fn shortest_text(number: &BigDecimal) -> String {
+    let number = number.normalized();
+    match number.fractional_digit_count().unsigned_abs() <= MAX_PLAIN_DIGITS {
+        true => number.to_plain_string(),
+        false => number.to_scientific_notation(),
+    }
+}
+
 /// A value as a number or as JSON, for a column of another type.
 pub(super) fn text(value: &Value, schema: Option<&Schema>) -> Option<String> {
-    let is_variable_decimal =
-        schema.is_some_and(|it| debezium_name(it) == "data.VariableScaleDecimal");
+    let is_variable_decimal = schema.is_some_and(|it| debezium_name(it) == VARIABLE_DECIMAL);
     Some(match (value, value.get("value"), value.get("scale")) {
         (Value::Decimal(number), ..) => number.to_plain_string(),
         (Value::Float32(number), ..) => number.to_string(),
         (Value::Float64(number), ..) => number.to_string(),
         (_, Some(Value::Bytes(bytes)), Some(Value::Int32(scale))) if is_variable_decimal => {
-            decimal_from_bytes(bytes, *scale).to_string()
+            shortest_text(&decimal_from_bytes(bytes, *scale))
         }
         // The number of a date or a time, and the Base64 of bytes, would be another value.
         (Value::Date(_) | Value::Time(_) | Value::Timestamp(_) | Value::Bytes(_), ..) => {
@@ -383,7 +412,7 @@ fn from_text(text: &str, ty: &Type) -> Option<Datum> {
     is_same.then_some(datum)
 }
 
-fn parse(text: &str, ty: &Type) -> Option<Datum> {
+pub(super) fn parse(text: &str, ty: &Type) -> Option<Datum> {
     let number = || text.parse::<BigDecimal>().ok();
     match ty {
         Type::String => Some(Datum::Text(text.into())),
@@ -444,7 +473,7 @@ pub(super) fn decimal(number: &BigDecimal, ty: &Type) -> Option<Datum> {
 }
 
 /// The digits of `number` at this scale; `None` if it would be rounded or has too many.
-fn unscaled(number: &BigDecimal, precision: u32, scale: u32) -> Option<i128> {
+pub(super) fn unscaled(number: &BigDecimal, precision: u32, scale: u32) -> Option<i128> {
     let rescale = |number: &BigDecimal| {
         let (digits, own_scale) = number.as_bigint_and_scale();
         let zeros = u32::try_from(i64::from(scale).checked_sub(own_scale)?).ok()?;

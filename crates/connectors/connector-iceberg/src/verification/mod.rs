@@ -20,7 +20,7 @@ use crate::catalog::Catalog;
 use crate::records::{Mapper, Operation, RECORD_COLUMNS, Route, UNAVAILABLE, route};
 use crate::settings;
 use crate::table::{Deletes, LiveRows, Table};
-use cross_check::contradicted_columns;
+use cross_check::CrossCheck;
 
 /// The most fields without a column that a verification names for one table.
 const MAX_OMISSIONS: usize = 100;
@@ -49,6 +49,7 @@ struct Target {
     name: Arc<str>,
     column_names: Vec<Arc<str>>,
     mapper: Mapper,
+    cross_check: CrossCheck,
     /// The columns by which rows are compared, and those of the newest record's key.
     key: Vec<usize>,
     newest_key: Vec<usize>,
@@ -130,6 +131,7 @@ impl Target {
             name: table.name.as_str().into(),
             column_names: fields.iter().map(|field| field.name.as_str().into()).collect(),
             mapper: Mapper::of_table(&table.catalog, &table.name, table.metadata())?,
+            cross_check: CrossCheck::new(&table.catalog.settings, fields),
             newest_key: key.clone(),
             key,
             first_offsets: HashMap::new(),
@@ -185,19 +187,16 @@ impl Target {
     /// text, which differs from every stored value.
     fn expected_row(&self, record: &Record, row: &[Datum], unchanged: &[usize]) -> TableRow {
         let mut expected = self.table_row(row, unchanged);
-        let (schema, settings) = (self.table.metadata().schema(), &self.table.catalog.settings);
+        let schema = self.table.metadata().schema();
         for (at, value) in self.mapper.retyped_columns(record, schema) {
             if !value.is_null() {
                 expected.columns[at].1 = "a value of another type".into();
             }
         }
 
-        if settings.declared.is_none() {
-            let found =
-                contradicted_columns(record, (&schema.fields, row), settings.config.defaults);
-            for at in found.into_iter().filter(|at| !unchanged.contains(at)) {
-                expected.columns[at].1 = "a value that the sink does not store".into();
-            }
+        let found = self.cross_check.contradicted_columns(record, (&schema.fields, row));
+        for at in found.into_iter().filter(|at| !unchanged.contains(at)) {
+            expected.columns[at].1 = "a value that the sink does not store".into();
         }
         expected
     }

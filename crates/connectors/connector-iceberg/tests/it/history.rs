@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Schema, SchemaAndValue, SchemaType};
+use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value};
 use headwater_connector_api::provisioning::TableName;
 use headwater_connector_api::tables::TableRow;
 use headwater_connector_api::{Connector, PutContext, SinkConnector, SinkRecord, now_ms};
@@ -93,4 +93,15 @@ async fn no_other_input_returns_to_a_history() {
     let found = provisioner.inspect(&lake.settings, &name, &lake.context).await;
     let refusals = found.expect("a catalog").refusals;
     assert!(refusals[0].contains("has the history of a table on the topic items"), "{refusals:?}");
+}
+
+#[tokio::test]
+async fn a_value_that_does_not_fit_gets_no_advice_for_a_stream() {
+    let time = SchemaBuilder::new(SchemaType::Int64).name("io.debezium.time.MicroTime").build();
+    let records = [record(0, 1, row(&[("end", time, Value::Int64(86_400_000_000))]))];
+    let lake = history("604800000").await;
+
+    let error = commit(&mut *lake.start().await.expect("a task"), &records).await;
+    let error = error.expect_err("no time is 24:00").to_string();
+    assert!(error.contains("A history skips") && !error.contains("dead-letter"), "{error}");
 }

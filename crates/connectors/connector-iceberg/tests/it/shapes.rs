@@ -9,7 +9,7 @@ use headwater_connect_data::{
 };
 use headwater_connector_api::provisioning::properties;
 use headwater_connector_api::tables::Effect;
-use headwater_connector_api::{SinkConnector, SinkRecord};
+use headwater_connector_api::{PutContext, SinkConnector, SinkRecord};
 use headwater_connector_iceberg::IcebergSink;
 use headwater_iceberg::datum::Datum;
 
@@ -125,6 +125,8 @@ async fn a_record_that_would_become_a_row_of_nulls_stops_the_sink() {
         (r#"{"id": 2, "email": "a"}"#, "", ErrorKind::Config, "lacks the field email"),
         (r#"{"email": "a"}"#, "false", ErrorKind::Data, "No field of the record"),
         (r#"{"id": 2, "ID": 3}"#, "true", ErrorKind::Data, "two fields"),
+        (r#"{"o": {"a": 1, "A": 2}}"#, "true", ErrorKind::Data, "two fields for the column a"),
+        (r#"{"o": [{"p": {"a": 1, "A": 2}}]}"#, "true", ErrorKind::Data, "two fields"),
         (r#"{"id": 2, "": 3}"#, "true", ErrorKind::Data, "without a name"),
         (r#"{"at": 1700000000000000}"#, "true", ErrorKind::Data, "the column at"),
     ] {
@@ -401,4 +403,71 @@ fn the_transforms_report_a_truncate_event_and_nest_the_metadata() {
         assert!(matches!(dropped, Ok(None)));
         assert!(matches!(&losses[..], [Loss::Truncate { table, .. }] if table == "shop.items"));
     }
+}
+
+/// The indexes of the records that a tolerant task sets aside.
+async fn refused(lake: &Lake, records: &[SinkRecord]) -> Vec<usize> {
+    let (mut task, mut put) = (lake.start().await.expect("a task"), PutContext::new(true));
+    task.put(records, &mut put).await.expect("a put");
+    commit(&mut *task, &[]).await.expect("a commit");
+    put.iter().map(|(index, _)| index).collect()
+}
+
+fn numbered(first: usize, read: fn(&str) -> SchemaAndValue, texts: &[&str]) -> Vec<SinkRecord> {
+    (first..).zip(texts).map(|(offset, json)| record(offset, 0, read(json))).collect()
+}
+
+#[tokio::test]
+async fn a_number_of_json_is_rounded_only_if_a_setting_says_so() {
+    let texts = [
+        r#"{"p": 1.5}"#,
+        r#"{"p": 9007199254740993}"#,
+        r#"{"p": 9007199254740992}"#,
+        r#"{"p": 0.10000000000000001}"#,
+        r#"{"p": 1234567890.123456789}"#,
+    ];
+    // The worker checks the fractions that JsonConverter reads.
+    for (read, expected) in READERS.into_iter().zip([&[1, 4][..], &[1]]) {
+        let records = numbered(0, read, &texts);
+        assert_eq!(refused(&Lake::new(&[]), &records).await, expected);
+        assert_eq!(
+            refused(&Lake::new(&[("headwater.round.numbers", "true")]), &records).await,
+            [0; 0]
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_refused_record_adds_no_column_and_loses_no_field_to_a_record_column() {
+    for read in READERS {
+        let lake = Lake::new(&[("iceberg.tables.record-columns-enabled", "true")]);
+        let first = [
+            r#"{"first": 1, "FIRST": 2}"#,
+            r#"{"id": 1}"#,
+            r#"{"id": "x", "second": 1}"#,
+            r#"{"_offset": 7, "third": 1}"#,
+        ];
+        assert_eq!(refused(&lake, &numbered(0, read, &first)).await, [0, 2, 3]);
+
+        let later =
+            [r#"{"_timestamp": 5, "fourth": 1}"#, r#"{"o": {"a": 1, "A": 2}}"#, r#"{"id": 2}"#];
+        assert_eq!(refused(&lake, &numbered(4, read, &later)).await, [0, 1]);
+        assert_eq!(lake.columns()[0], "id long");
+        assert_eq!(lake.columns().len(), 5, "{:?}", lake.columns());
+    }
+}
+
+#[tokio::test]
+async fn a_schema_adds_its_columns_with_its_first_accepted_record() {
+    let lake = Lake::new(&[]);
+    let wide = |offset, id| {
+        let id = ("id", Schema::optional(SchemaType::Float64), Value::Float64(id));
+        record(offset, 0, row(&[id, int("more", 1)]))
+    };
+    let narrow = |offset| record(offset, 0, row(&[int("id", 1)]));
+    assert_eq!(refused(&lake, &[narrow(0), wide(1, 0.5), narrow(2)]).await, [1]);
+    assert_eq!(lake.columns(), ["id int"]);
+
+    assert_eq!(refused(&lake, &[wide(3, 0.5), wide(4, 2.0)]).await, [0]);
+    assert_eq!(lake.columns(), ["id int", "more int"]);
 }

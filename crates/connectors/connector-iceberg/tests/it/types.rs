@@ -1,7 +1,7 @@
 //! Records whose types are not those of their columns, and rare dates and times.
 
 use headwater_connect_data::{
-    BigDecimal, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value,
+    BigDecimal, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::tables::Effect;
 use headwater_connector_api::{PutContext, SinkConnector, SinkRecord};
@@ -220,6 +220,11 @@ async fn a_sink_of_sql_rounds_only_what_is_no_data_unless_a_setting_says_so() {
         (&price, "999999.999", "true", None),
         (&price, "1e-999999999", "true", None),
         (&at, r#""1970-01-01T00:00:00.123456789Z""#, "false", Some(Datum::Integer(123_456))),
+        (&at, "1704164645123.456", "false", Some(Datum::Integer(1_704_164_645_123_456))),
+        (&at, "1704164645123456", "false", None),
+        (&at, "1.704164645123456e15", "false", None),
+        (&at, "-1704164645123456", "false", None),
+        (&at, "9223372036854775807", "false", Some(Datum::Integer(i64::MAX))),
         (&at, r#""1969-12-31T23:59:59.999999999Z""#, "false", Some(Datum::Integer(-1))),
     ] {
         let settings = [STREAM, ("iceberg.tables.round-decimals", rounds)];
@@ -245,5 +250,81 @@ async fn a_logical_type_of_avro_has_its_unit_in_a_timestamp_and_stays_a_number_i
         let record = change(0, &("", schema.build(), Value::Int64(5001)), false);
         let expected = expected.map(|it| identity(&Datum::Integer(it)));
         assert_eq!(stored(&lake, &record).await, expected, "{logical}");
+    }
+}
+
+/// A value of PostgreSQL's `numeric` without a scale.
+fn numeric(text: &str) -> (&'static str, Schema, Value) {
+    let schema = SchemaBuilder::structure()
+        .name("io.debezium.data.VariableScaleDecimal")
+        .field("scale", Schema::optional(SchemaType::Int32))
+        .field("value", Schema::optional(SchemaType::Bytes));
+    let schema = schema.optional().build();
+
+    let (digits, scale) = text.parse::<BigDecimal>().expect("a number").into_bigint_and_exponent();
+    let parts = vec![Value::Int32(scale as i32), Value::Bytes(digits.to_signed_bytes_be())];
+    ("numeric", schema.clone(), Struct::from_values(schema, parts).into())
+}
+
+#[tokio::test]
+async fn a_numeric_without_a_scale_is_exact_text_also_through_migrations_between_numbers() {
+    let lake = Lake::declared(&[("x", numeric("0").1)], &[CAPTURED]).await;
+    let column = |lake: &Lake| lake.metadata("shop.items").schema().named("x").cloned();
+    let (created, samples) = (column(&lake), samples());
+    let long = format!("-{0}.{0}", "123456789".repeat(9));
+
+    let cases = [
+        (samples[1].clone(), "7"),
+        (numeric("0.000033333333333333333333"), "0.000033333333333333333333"),
+        (numeric("1000000000000000000"), "1000000000000000000"),
+        (numeric("12.500"), "12.5"),
+        (numeric("0.00"), "0"),
+        (numeric(&long), &long),
+        (samples[5].clone(), "7"),
+    ];
+    for (offset, (sample, text)) in cases.iter().enumerate() {
+        let records = [change(offset, sample, false)];
+        commit(&mut *lake.start().await.expect("a task"), &records).await.expect(text);
+        let expected = identity(&Datum::Text((*text).into()));
+        assert_eq!(stored(&lake, &records[0]).await, Some(expected), "{text}");
+        lake.assert_rows(&records, text).await;
+    }
+    assert_eq!(column(&lake), created);
+}
+
+#[tokio::test]
+async fn a_numeric_keeps_an_existing_decimal_column_and_replaces_a_text() {
+    let decimal = SchemaBuilder::decimal(20).parameter("connect.decimal.precision", "38").build();
+    for (schema, is_kept, expected) in [
+        (decimal, true, Datum::decimal(15 * 10_i128.pow(19))),
+        (Schema::string(), false, Datum::Text("1.5".into())),
+    ] {
+        let lake = Lake::declared(&[("x", schema)], &[CAPTURED]).await;
+        let id = |lake: &Lake| lake.metadata("shop.items").schema().named("x").map(|it| it.id);
+        let (former_id, records) = (id(&lake), [change(0, &numeric("1.5"), false)]);
+        commit(&mut *lake.start().await.expect("a task"), &records).await.expect("a commit");
+
+        assert_eq!(id(&lake) == former_id, is_kept);
+        assert_eq!(stored(&lake, &records[0]).await, Some(identity(&expected)));
+    }
+}
+
+#[tokio::test]
+async fn a_sink_of_sql_reads_names_as_a_select_does_and_a_verification_finds_a_missed_one() {
+    let number = Schema::optional(SchemaType::Int64);
+    let nested = SchemaBuilder::structure().field("ORDER_ID", number.clone()).optional().build();
+    let order = |id| Some(identity(&Datum::Nested([Datum::Integer(id)].into())));
+    let missed = || Some(Value::from("a value that the sink does not store"));
+
+    for (column, json, expected) in [
+        (&nested, r#"{"x": {"ORDER_ID": 2, "order_id": 1}}"#, order(2)),
+        (&nested, r#"{"x": {"order_id": 1, "orderId": 2}}"#, order(1)),
+        (&nested, r#"{"x": {"orderId": 1}}"#, missed()),
+        (&number, r#"{"_x": 1}"#, missed()),
+        (&number, r#"{"op": "c", "after": {"x": 1}}"#, Some(Value::Null)),
+    ] {
+        let lake = Lake::declared(&[("x", column.clone())], &[STREAM]).await;
+        let record = record(0, 0, SchemaAndValue::string(json));
+        assert_eq!(stored(&lake, &record).await, expected, "{json}");
     }
 }
