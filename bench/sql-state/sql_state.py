@@ -1,4 +1,4 @@
-"""The CPU time a row of Top-N, MAX and a foreign-key join over tables, beside a stateless filter and Flink SQL.
+"""The CPU time a row of Top-N, SUM, MAX and a foreign-key join over tables, beside a stateless filter and Flink SQL.
 
     cargo build --release -p headwater && bench/run sql state
 
@@ -56,6 +56,7 @@ QUERIES = {
     "top": Query("Top-10", "SELECT shop, place, id, amount FROM (SELECT shop, id, amount, ROW_NUMBER() OVER "
                            "(PARTITION BY shop ORDER BY amount DESC) AS place FROM orders) ranked WHERE place <= 10",
                  {"shop": "INT", "place": "BIGINT"}, {"id": "INT", "amount": "INT"}),
+    "sum": Query("SUM", "SELECT shop, SUM(CAST(amount AS BIGINT)) AS amount FROM orders GROUP BY shop", {"shop": "INT"}, {"amount": "BIGINT"}),
     "max": Query("MAX", "SELECT shop, MAX(amount) AS amount FROM orders GROUP BY shop", {"shop": "INT"}, {"amount": "INT"}),
     "join": Query("Foreign-key join", "SELECT o.k, o.id AS id, o.amount AS amount, c.city AS city FROM orders o JOIN customers c ON o.customer = c.k",
                   {"k": "STRING"}, {"id": "INT", "amount": "INT", "city": "STRING"}),
@@ -88,6 +89,7 @@ class Input:
         self.expected: dict[str, list[Row]] = {
             "filter": list({order: amount for order, amount in changes if amount % 2 == 0}.items()),
             "top": [(order, amounts[order]) for orders in shops for order in orders[:10]],
+            "sum": [(sum(amounts[order] for order in orders),) for orders in shops],
             "max": [(amounts[orders[0]],) for orders in shops],
             "join": [(order, amount, f"city {order * 7919 % customers}") for order, amount in amounts.items()],
         }
