@@ -7,7 +7,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use bigdecimal::num_bigint::BigInt;
+use bigdecimal::num_bigint::{BigInt, Sign};
 use bigdecimal::{BigDecimal, ToPrimitive as _};
 
 /// Decimals compare without regard to their scale.
@@ -197,6 +197,37 @@ impl Decimal {
         }
     }
 
+    /// The number of bits in the magnitude of the unscaled value.
+    #[inline]
+    pub(crate) fn bits(&self) -> u64 {
+        match &self.0 {
+            Digits::Small { unscaled, .. } => (64 - unscaled.unsigned_abs().leading_zeros()).into(),
+            Digits::Big(number) => number.as_bigint_and_scale().0.bits(),
+        }
+    }
+
+    /// Passes the sign, the decimal digits without trailing zeros, and their scale to `use_digits`.
+    pub(crate) fn with_digits<T>(&self, use_digits: impl FnOnce(Sign, &[u8], i64) -> T) -> T {
+        let Some((unscaled, scale)) = self.small().and_then(|_| self.normalized()) else {
+            let (unscaled, scale) = self.big().normalized().into_bigint_and_scale();
+            let (sign, digits) = unscaled.to_radix_be(10);
+            return use_digits(sign, &digits, scale);
+        };
+
+        let mut rest = unscaled.unsigned_abs();
+        let mut digits = [0; 19];
+        let digits = &mut digits[..=rest.checked_ilog10().unwrap_or(0) as usize];
+        for digit in digits.iter_mut().rev() {
+            (*digit, rest) = ((rest % 10) as u8, rest / 10);
+        }
+        let sign = match unscaled {
+            ..0 => Sign::Minus,
+            0 => Sign::NoSign,
+            1.. => Sign::Plus,
+        };
+        use_digits(sign, digits, scale)
+    }
+
     /// The text with all places, and without an exponent.
     pub fn to_plain_string(&self) -> String {
         self.big().to_plain_string()
@@ -290,7 +321,12 @@ mod tests {
             let (x, y) = (Decimal::from(a.clone()), Decimal::from(b.clone()));
             assert_eq!(x.cmp(&y), a.cmp(&b), "seed {seed}");
 
+            let (shortest, scale) = a.normalized().into_bigint_and_scale();
+            let found = x.with_digits(|sign, digits, scale| ((sign, digits.to_vec()), scale));
+            assert_eq!(found, (shortest.to_radix_be(10), scale), "seed {seed}");
+
             let (digits, scale) = a.as_bigint_and_exponent();
+            assert_eq!(x.bits(), digits.bits(), "seed {seed}");
             let bytes = x.with_bytes(<[u8]>::to_vec);
             assert_eq!(bytes, digits.to_signed_bytes_be(), "seed {seed}");
             let read = Decimal::from_bytes(&bytes, scale);

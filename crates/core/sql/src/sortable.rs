@@ -3,7 +3,6 @@
 //! No encoding is a prefix of another, so those of several columns can be concatenated. Stored keys
 //! outlive upgrades, so the encoding must not change.
 
-use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::Sign;
 use md5::{Digest as _, Md5};
 
@@ -73,7 +72,9 @@ pub(crate) fn write(value: &Value, direction: Direction, out: &mut Vec<u8>) {
     match value {
         Value::Boolean(value) => out.push((*value).into()),
         Value::Double(number) => write_double(*number, out),
-        Value::Decimal(number) => write_decimal(&number.big(), out),
+        Value::Decimal(number) => {
+            number.with_digits(|sign, digits, scale| write_decimal(sign, digits, scale, out));
+        }
         Value::String(text) => write_bytes(text.as_bytes(), out),
         Value::Bytes(bytes) => write_bytes(bytes, out),
         Value::Array(items) | Value::Struct(items) => write_list(items.iter(), out),
@@ -123,9 +124,7 @@ fn write_double(number: f64, out: &mut Vec<u8>) {
 }
 
 /// Writes the sign, the position of the first digit, and the digits without trailing zeros.
-fn write_decimal(number: &BigDecimal, out: &mut Vec<u8>) {
-    let (unscaled, scale) = number.normalized().into_bigint_and_scale();
-    let (sign, digits) = unscaled.to_radix_be(10);
+fn write_decimal(sign: Sign, digits: &[u8], scale: i64, out: &mut Vec<u8>) {
     out.push(match sign {
         Sign::Minus => 0,
         Sign::NoSign => return out.push(1),
@@ -162,6 +161,8 @@ fn write_list<'a>(items: impl Iterator<Item = &'a Value>, out: &mut Vec<u8>) {
 
 #[cfg(test)]
 mod tests {
+    use bigdecimal::BigDecimal;
+
     use super::*;
 
     fn encoded(value: &Value, descending: bool) -> Vec<u8> {

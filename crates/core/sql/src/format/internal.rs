@@ -36,9 +36,7 @@ pub(crate) fn max_size(values: &[Value]) -> usize {
         Value::Null | Value::Boolean(_) => 1,
         Value::String(text) => TAG_AND_LENGTH + text.len(),
         Value::Bytes(bytes) => TAG_AND_LENGTH + bytes.len(),
-        Value::Decimal(number) => {
-            TAG_AND_LENGTH + 1 + number.big().as_bigint_and_scale().0.bits() as usize / 8
-        }
+        Value::Decimal(number) => TAG_AND_LENGTH + 1 + number.bits() as usize / 8,
         Value::Array(items) | Value::Struct(items) => TAG_AND_LENGTH + max_size(items),
         Value::Map(entries) => {
             TAG_AND_LENGTH

@@ -8,6 +8,7 @@ use bigdecimal::BigDecimal;
 use super::sort_key;
 use crate::ast::Direction;
 use crate::builtins::aggregate::exact;
+use crate::cast::fit_number;
 use crate::decimal::Exact;
 use crate::error::ValueError;
 use crate::expr::postgres::cast::from_decimal;
@@ -111,7 +112,10 @@ impl AggregateCall {
             _ if count == 0 => Ok(Value::Null),
             AggregateFunction::DoubleSum => exact::checked_sum(sum),
             AggregateFunction::Sum if self.ty == Type::Double => Ok(exact::sum(sum)),
-            AggregateFunction::Sum => from_decimal(exact::decimal(sum), &self.ty),
+            AggregateFunction::Sum => match self.ty {
+                Type::Decimal { precision, scale } => fit_number(sum, precision, scale),
+                _ => from_decimal(exact::decimal(sum), &self.ty),
+            },
             AggregateFunction::Moments
             | AggregateFunction::Earliest
             | AggregateFunction::Latest => Ok(sum.clone()),
