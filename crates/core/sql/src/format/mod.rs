@@ -175,6 +175,10 @@ impl FormatSpec {
 /// Finds a field's index by name. The search starts at `hint`, the expected index if the record's
 /// fields and the columns have the same order.
 pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<usize> {
+    if fields.get(hint).is_some_and(|field| field.name == name) {
+        return Some(hint);
+    }
+
     let (before, after) = fields.split_at(hint.min(fields.len()));
     let similar =
         after.iter().chain(before).position(|field| field.name.eq_ignore_ascii_case(name));

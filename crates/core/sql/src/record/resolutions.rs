@@ -69,6 +69,8 @@ pub(super) struct Resolutions {
     root: ColumnPath,
     wanted: Vec<bool>,
     host: Arc<dyn Host>,
+    /// The host has them too, but in a cache that all queries share, and by subject.
+    schemas: Cache<SchemaId, Arc<WriterSchema>, 16>,
     /// The entries have the schema's id and the index of its Protobuf message as their key.
     binary: Cache<(SchemaId, usize), Arc<Resolution>, 1_000>,
     json: Cache<SchemaId, Arc<JsonResolution>, 1_000>,
@@ -79,7 +81,7 @@ pub(super) struct Resolutions {
     unchecked_records: AtomicU64,
 }
 
-pub(super) fn unavailable(error: Error) -> FormatError {
+fn unavailable(error: Error) -> FormatError {
     FormatError::Unavailable(error.message)
 }
 
@@ -105,6 +107,7 @@ impl Resolutions {
             },
             wanted: wanted.to_vec(),
             host: host.clone(),
+            schemas: Cache::new(),
             binary: Cache::new(),
             json: Cache::new(),
             envelopes: Cache::new(),
@@ -120,10 +123,23 @@ impl Resolutions {
         });
     }
 
+    /// The schema with this id; `None` if the registry has none.
+    pub fn schema(
+        &self,
+        field: topology::Field<'_>,
+        id: SchemaId,
+    ) -> Result<Option<Arc<WriterSchema>>, FormatError> {
+        if let Some(known) = self.schemas.get(&id) {
+            return Ok(Some(known));
+        }
+        let found = self.host.schema(&subject(field.topic, field.part), id).map_err(unavailable)?;
+        Ok(found.map(|schema| self.schemas.insert(id, schema)))
+    }
+
     /// The resolution of an Avro schema or a Protobuf message.
     pub fn of_binary(
         &self,
-        subject: &str,
+        field: topology::Field<'_>,
         id: SchemaId,
         writer: SchemaNode<'_>,
     ) -> Result<Arc<Resolution>, FormatError> {
@@ -133,6 +149,7 @@ impl Resolutions {
         }
 
         // The schema from which the columns were taken is preferred to all other versions.
+        let subject = &subject(field.topic, field.part);
         let own = self.spec.schema_id.map(|id| self.host.schema(subject, SchemaId::Id(id)));
         let own = own.transpose().map_err(unavailable)?.flatten();
         let own = own.as_ref().and_then(|own| own.root(self.spec.schema_name.as_deref()));

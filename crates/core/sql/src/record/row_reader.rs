@@ -8,7 +8,7 @@ use headwater_topology::{self as topology, FormatError, Part, RawRecord};
 
 use super::captured::CapturedColumns;
 use super::migration;
-use super::resolutions::{ColumnRemoval, EnvelopeResolution, Resolutions, unavailable};
+use super::resolutions::{ColumnRemoval, EnvelopeResolution, Resolutions};
 use crate::collection::Collection;
 use crate::error::{Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
@@ -520,14 +520,13 @@ impl RowReader {
         let invalid = |error: &dyn std::fmt::Display| FormatError::Invalid(error.to_string());
         let header = id_header(field);
         let frame = Frame::read(header, bytes).map_err(|error| invalid(&error))?;
-        let subject = subject(field.topic, field.part);
-        let schema = self.host.schema(&subject, frame.id).map_err(unavailable)?;
+        let schema = self.resolutions.schema(field, frame.id)?;
         let schema = schema
             .ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
 
         let (row, resolution) = match &schema.0 {
             Model::Avro(layout) => {
-                let resolution = self.resolutions.of_binary(&subject, frame.id, layout.root())?;
+                let resolution = self.resolutions.of_binary(field, frame.id, layout.root())?;
                 let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
                 if let Some(captured) = &self.captured {
                     let schema = (frame.id, layout, &*resolution);
@@ -544,7 +543,7 @@ impl RowReader {
                     .and_then(|name| layout.message(name))
                     .expect("the layout has the codec's messages");
                 let message = SchemaNode::Protobuf(layout, id);
-                let resolution = self.resolutions.of_binary(&subject, frame.id, message)?;
+                let resolution = self.resolutions.of_binary(field, frame.id, message)?;
                 match &resolution.record_type {
                     Type::Struct(columns) if !self.spec.unwrapped => {
                         (layout.read(id, payload, columns, &self.wanted, 0)?, resolution)

@@ -1,6 +1,7 @@
 //! Decodes Avro records into SQL values.
 
 use std::collections::BTreeMap;
+use std::mem::discriminant;
 
 use headwater_schema::binary::{Strictness, avro};
 
@@ -89,6 +90,9 @@ impl<'a> Reader<'a> {
             Node::Null => Value::Null,
             Node::Boolean => input.boolean()?.into(),
             Node::Integer(..) if matches!(ty, Some(&AS_STORED)) => input.long()?.into(),
+            Node::Integer(own, 1) if ty.is_some_and(|ty| discriminant(ty) == discriminant(own)) => {
+                return from_number(input.long()?, own);
+            }
             Node::Integer(own, 1) => from_number(input.long()?, own)?,
             Node::Integer(own, unit) => from_units(input.long()?, *unit, own)?,
             Node::Float => f64::from(input.float()?).into(),
@@ -100,17 +104,19 @@ impl<'a> Reader<'a> {
             Node::Bytes(own, Some(size)) => from_bytes(input.fixed(*size)?, own)?,
             Node::Bytes(own, None) => from_bytes(input.bytes()?, own)?,
             Node::Enum(symbols) => input.symbol(symbols)?.as_str().into(),
+            Node::Union(branches) => return self.union(branches, ty),
             node => return self.nested(node, ty),
         };
         ty.map_or(Ok(Value::Null), |ty| adapt(value, ty))
     }
 
+    // Its variables must not be in the frame of `content`, which runs for every scalar.
+    #[inline(never)]
     fn nested(&mut self, node: &Node, ty: Option<&Type>) -> Outcome {
         let mut items = Vec::new();
         let mut entries = BTreeMap::new();
 
         match (node, ty) {
-            (Node::Union(branches), _) => return self.union(branches, ty),
             (Node::Record { members, .. }, Some(Type::Struct(fields))) => {
                 return Ok(Value::Struct(self.record(members, fields, &[])?.into()));
             }
@@ -174,7 +180,9 @@ impl<'a> Reader<'a> {
         fields: &[Field],
         wanted: &[bool],
     ) -> Result<Row, ValueError> {
-        let mut row = vec![Value::Null; fields.len()];
+        // The reader of a source appends further columns.
+        let mut row = Row::with_capacity(fields.len().max(wanted.len()));
+        row.resize_with(fields.len(), Value::default);
         let mut hint = 0;
         for member in members {
             let index = find_field(fields, &member.name, hint);
@@ -185,7 +193,8 @@ impl<'a> Reader<'a> {
                 .value(member.node, index.map(|index| &fields[index].ty))
                 .map_err(in_field(&member.name))?;
             if let Some(index) = index {
-                (row[index], hint) = (value, index + 1);
+                row[index].set(value);
+                hint = index + 1;
             }
         }
         Ok(row)
