@@ -103,6 +103,23 @@ pub(crate) fn write_with_nulls_first(value: &Value, out: &mut Vec<u8>) {
     out.push(1);
 }
 
+/// Appends an array or a struct as [`write`] does, but its times also sort by their microseconds.
+pub(crate) fn write_nested(value: &Value, out: &mut Vec<u8>) {
+    match (value, value.micros()) {
+        (Value::Array(items) | Value::Struct(items), _) => {
+            out.push(NOT_NULL);
+            items.iter().for_each(|item| write_nested(item, out));
+            out.push(0);
+        }
+        (_, 0) => write(value, ASCENDING, out),
+        // The mark is above each byte that can follow a time without microseconds.
+        (_, micros) => {
+            write(&value.without_microseconds(), ASCENDING, out);
+            out.extend([u8::MAX].into_iter().chain(micros.to_be_bytes()));
+        }
+    }
+}
+
 /// Appends a STRING in ascending order.
 pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
     out.push(NOT_NULL);

@@ -14,9 +14,10 @@ use crate::collection::{Collection, CollectionKind};
 use crate::declaration::DeclaredType;
 use crate::dialect::Dialect;
 use crate::error::{Error, Result};
-use crate::expr::Expr;
+use crate::expr::postgres::Function;
 use crate::expr::scope::{Origin, WINDOWSTART};
 use crate::expr::standard::as_result;
+use crate::expr::{Expr, Op};
 use crate::plan::index::IndexScan;
 use crate::plan::view::Operator;
 use crate::plan::{JoinMethod, Pipeline, Step};
@@ -246,7 +247,10 @@ impl Planner<'_> {
                 format!("{} has no type. Use CAST(NULL AS type).", item.expr),
             ));
         } else if let Some((key, _)) = order.iter().find(|(key, _)| {
-            let sorted = keyed_text(&key.expr).unwrap_or(&key.expr);
+            let sorted = match key.expr.op {
+                Op::Postgres(Function::ArrayKey) => &key.expr.args[0],
+                _ => keyed_text(&key.expr).unwrap_or(&key.expr),
+            };
             query.distinct && items.iter().all(|it| it.expr != *sorted)
         }) {
             return Err(Error::at(

@@ -5,6 +5,7 @@ use headwater_sql::ast::Statement;
 use headwater_sql::{Command, Dialect, Planned, Planner, WriteLimits, parse, parse_in, split};
 use headwater_topology::{Cause, RawRecord, TestDriver};
 
+use crate::views::view::{record, select};
 use crate::world::World;
 
 const TOTALS: &str = "TABLE t AS SELECT s, SUM(price) AS n FROM o GROUP BY s";
@@ -54,6 +55,23 @@ fn only_the_property_gives_a_select_the_dialect_of_ksqldb() {
     for text in ["SELECT rank() OVER () FROM o", "(SELECT id FROM o)"] {
         assert!(parse_in(Some(Dialect::Ksqldb), text, &world.catalog).is_err(), "{text}");
     }
+}
+
+#[test]
+fn a_null_in_an_array_sorts_last_unless_the_dialect_is_that_of_ksqldb() {
+    let mut world = world();
+    for row in [r#"{"id":1}"#, r#"{"id":2,"price":1}"#] {
+        world.produce("o", record(0, Some(row))).unwrap();
+    }
+    // The lambda needs ksqlDB's grammar.
+    let ids = |world: &World| {
+        let query = "SELECT id FROM o ORDER BY TRANSFORM(ARRAY[price], x => x)";
+        select(world, query, usize::MAX).unwrap().concat()
+    };
+
+    assert_eq!(ids(&world), r#"{"ID":2}{"ID":1}"#);
+    set(&mut world, Dialect::PROPERTY, "ksqldb");
+    assert_eq!(ids(&world), r#"{"ID":1}{"ID":2}"#);
 }
 
 #[test]

@@ -108,7 +108,11 @@ pub(super) fn prepare_enum_key(call: &Expr) -> Result<Bound, ValueError> {
 /// The key of an array, in which NULL follows the other elements. If its elements need keys, the
 /// further arguments are the name of their function and that function's constants.
 pub(super) fn prepare_array_key(call: &Expr) -> Result<Bound, ValueError> {
-    let key_of = |array: &Value| Value::Bytes(sortable::prefix(std::slice::from_ref(array)).into());
+    let key_of = |array: &Value| {
+        let mut key = sortable::key_buffer(&[]);
+        sortable::write_nested(array, &mut key);
+        Value::Bytes(key.into())
+    };
     let [array, element, constants @ ..] = &call.args[..] else {
         return Ok(Box::new(move |args| Ok(key_of(&args[0]))));
     };

@@ -92,13 +92,23 @@ impl Analyzer<'_> {
     pub fn sort_key(&self, value: Expr) -> Result<Expr> {
         match self.order(std::slice::from_ref(&value), format_args!("the order of {value}"))? {
             Some(collation) => key(value, &collation, collation.is_deterministic),
+            None if self.has_null_parts_last(&value) => {
+                Ok(call(Function::ArrayKey, Type::Bytes, vec![value]))
+            }
             None => Ok(value),
         }
     }
 
+    /// PostgreSQL sorts a NULL in an array or a row after the other values.
+    fn has_null_parts_last(&self, value: &Expr) -> bool {
+        self.dialect == Dialect::Postgres && matches!(value.ty, Type::Array(_) | Type::Struct(_))
+    }
+
     /// Makes the operator at the root of an expression follow the collation of its operands.
     pub(super) fn follow_collation(&self, mut expr: Expr) -> Result<Expr> {
-        if self.meaning_of_texts(&expr.args).is_none() {
+        if self.meaning_of_texts(&expr.args).is_none()
+            && !expr.args.iter().any(|arg| self.has_null_parts_last(arg))
+        {
             return Ok(expr);
         }
 
