@@ -2,13 +2,14 @@
 //!
 //! A chunk has the kind, the number of rows, the bitmap if there are NULLs, and then each slot's
 //! distance from the least one in as few bytes as all need. For texts, those are the lengths, which
-//! the bytes follow.
+//! the bytes follow. A column with few distinct texts is a chunk of those, and each row's place there.
 
 use arrow_buffer::{BooleanBuffer, Buffer};
 
 use crate::batch::Batch;
 use crate::column::{Column, range_of, span};
 use crate::datum::Kind;
+use crate::keys::KeyTable;
 
 fn write_count(count: usize, out: &mut Vec<u8>) {
     out.extend((count as u64).to_le_bytes());
@@ -86,9 +87,36 @@ impl Reader {
 
 impl Column {
     pub fn to_chunk(&self) -> Vec<u8> {
-        let mut out = Vec::new();
-        self.write_chunk(&mut out);
+        let dictionary = self.dictionary();
+        let mut out = vec![dictionary.is_some().into()];
+        match dictionary {
+            Some((distinct, places)) => {
+                distinct.write_chunk(&mut out);
+                write_count(places.len(), &mut out);
+                write_numbers(&Vec::from_iter(places.into_iter().map(i64::from)), &mut out);
+            }
+            None => self.write_chunk(&mut out),
+        }
         out
+    }
+
+    /// The distinct texts and each row's place among them, if at most a quarter of the rows differ.
+    fn dictionary(&self) -> Option<(Column, Vec<u32>)> {
+        const STEP_ROWS: usize = 256;
+        if self.kind() != Kind::Text {
+            return None;
+        }
+
+        // The bound on the keys also bounds the cost of texts that are made to collide.
+        let (mut keys, mut places) = (KeyTable::new(1, 0), Vec::with_capacity(self.len()));
+        for start in (0..self.len()).step_by(STEP_ROWS) {
+            let part = self.slice(start..self.len().min(start + STEP_ROWS));
+            places.extend(keys.insert(&Batch { len: part.len(), columns: vec![part] }));
+            if keys.len() > (self.len() / 4).min(4 * STEP_ROWS) {
+                return None;
+            }
+        }
+        Some((keys.take_keys().columns.pop()?, places))
     }
 
     fn write_chunk(&self, out: &mut Vec<u8>) {
@@ -112,7 +140,20 @@ impl Column {
     }
 
     pub fn of_chunk(chunk: Vec<u8>) -> Column {
-        Reader(Buffer::from_vec(chunk)).column()
+        let mut reader = Reader(Buffer::from_vec(chunk));
+        let (has_dictionary, column) = (reader.array() == [1], reader.column());
+        if !has_dictionary {
+            return column;
+        }
+
+        let len = reader.count();
+        let mut places = reader.numbers(len);
+        if column.has_nulls() {
+            return column.take(&Vec::from_iter(places.iter().map(|it| *it as u32)));
+        }
+        let distinct = column.slots();
+        places.iter_mut().for_each(|it| *it = distinct[*it as usize]);
+        column.with_slots(Kind::Text, places)
     }
 }
 

@@ -138,6 +138,28 @@ impl Column {
         }
     }
 
+    /// A result for the bytes of each row, and their start in the buffer. If many rows must share
+    /// their bytes, a recent result is used again.
+    #[inline]
+    pub(crate) fn map_bytes<T: Copy>(&self, mut compute: impl FnMut(&[u8], usize) -> T) -> Vec<T> {
+        const RECENT: usize = 512;
+        let heap = self.heap();
+        let mut of_slot = |slot: i64| compute(&heap[range_of(slot)], range_of(slot).start);
+        if self.len < RECENT || heap.len() > 2 * self.len {
+            return self.slots().iter().map(|slot| of_slot(*slot)).collect();
+        }
+
+        let mut recent = [None; RECENT];
+        let remembered = |&slot: &i64| {
+            let hash = slot.cast_unsigned().wrapping_mul(0x9e37_79b9_7f4a_7c15);
+            match &mut recent[(hash >> (64 - RECENT.ilog2())) as usize] {
+                Some((same, result)) if *same == slot => *result,
+                entry => entry.insert((slot, of_slot(slot))).1,
+            }
+        };
+        self.slots().iter().map(remembered).collect()
+    }
+
     /// The size of a copy that shares no bytes.
     pub fn byte_size(&self) -> usize {
         let spans = if self.kind.has_bytes() { self.slots() } else { &[] };

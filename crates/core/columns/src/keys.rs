@@ -7,7 +7,7 @@ use rustc_hash::FxHasher;
 
 use crate::ABSENT;
 use crate::batch::{Batch, BatchBuilder};
-use crate::datum::Datum;
+use crate::datum::{Datum, Kind};
 
 #[derive(Clone, Copy)]
 enum Key<'a> {
@@ -35,7 +35,7 @@ impl Key<'_> {
     }
 }
 
-/// The result for each row. A key that repeats that of the row before may get the same result
+/// The result for each row. A key that repeats that of an earlier row may get the same result
 /// without a call.
 #[inline]
 fn map_keys(keys: &Batch, mut of_key: impl FnMut(Key<'_>) -> u32) -> Vec<u32> {
@@ -48,6 +48,14 @@ fn map_keys(keys: &Batch, mut of_key: impl FnMut(Key<'_>) -> u32) -> Vec<u32> {
                 _ => last.insert((slot, of_key(Key::Whole(slot)))).1,
             };
             only.slots().iter().map(of_slot).collect()
+        }
+        [only] if only.kind() == Kind::Text && !only.has_nulls() => {
+            let mut bytes = Vec::new();
+            only.map_bytes(|text, _| {
+                bytes.clear();
+                Datum::Bytes(Kind::Text, text).write_key(false, true, &mut bytes);
+                of_key(Key::Encoded(&bytes))
+            })
         }
         columns => {
             let mut bytes = Vec::new();
@@ -163,7 +171,8 @@ impl KeyTable {
     }
 }
 
-/// A Bloom filter of keys, with two bits of one word for each.
+/// A Bloom filter of a join's keys, with two bits of one word for each. A whole number has one bit,
+/// which it shares with no number nearby.
 pub struct KeyFilter {
     seed: u64,
     words: Vec<u64>,
@@ -176,6 +185,11 @@ impl KeyFilter {
 
     #[inline]
     fn place(&self, key: Key<'_>) -> (usize, u64) {
+        if let Key::Whole(number) = key {
+            let lap = number >> (self.words.len().trailing_zeros() + 6);
+            let bit = number.wrapping_add(lap.wrapping_mul(0x9e37_79b9)).cast_unsigned();
+            return ((bit / 64) as usize & (self.words.len() - 1), 1 << (bit % 64));
+        }
         let hash = key.hash(self.seed);
         ((hash >> 12) as usize & (self.words.len() - 1), 1 << (hash % 64) | 1 << ((hash >> 6) % 64))
     }
@@ -188,12 +202,43 @@ impl KeyFilter {
         });
     }
 
-    /// The rows whose keys may have been inserted.
-    pub fn possible_rows(&self, keys: &Batch) -> Vec<u32> {
-        let found = map_keys(keys, |key| {
-            let (word, bits) = self.place(key);
-            u32::from(self.words[word] & bits == bits)
-        });
-        (0..keys.len as u32).filter(|row| found[*row as usize] == 1).collect()
+    #[inline]
+    fn may_have(&self, key: Key<'_>) -> bool {
+        let (word, bits) = self.place(key);
+        self.words[word] & bits == bits
     }
+
+    fn found(&self, keys: &Batch) -> Vec<u32> {
+        match &keys.columns[..] {
+            // A NULL has no partner, so its slot may have any result.
+            [only] if only.kind().is_whole() => {
+                rows_where(only.slots().iter().map(|slot| self.may_have(Key::Whole(*slot))))
+            }
+            _ => {
+                let found = map_keys(keys, |key| self.may_have(key).into());
+                rows_where(found.iter().map(|it| *it == 1))
+            }
+        }
+    }
+
+    /// The rows whose keys may have been inserted; `None` if a sample shows that most rows are.
+    pub fn possible_rows(&self, keys: &Batch) -> Option<Vec<u32>> {
+        const SAMPLED_ROWS: usize = 32;
+        let sample = (0..SAMPLED_ROWS).map(|at| (at * keys.len / SAMPLED_ROWS) as u32);
+        let is_futile = keys.len > 8 * SAMPLED_ROWS
+            && self.found(&keys.take(&Vec::from_iter(sample))).len() > SAMPLED_ROWS / 4 * 3;
+        (!is_futile).then(|| self.found(keys))
+    }
+}
+
+/// It has no branch that depends on the data.
+#[inline]
+fn rows_where(results: impl ExactSizeIterator<Item = bool>) -> Vec<u32> {
+    let (mut rows, mut count) = (vec![0; results.len()], 0);
+    for (row, holds) in results.enumerate() {
+        rows[count] = row as u32;
+        count += usize::from(holds);
+    }
+    rows.truncate(count);
+    rows
 }

@@ -1,19 +1,15 @@
 //! Functions of texts. Those that return a part of each text copy no bytes.
 
-use arrow_buffer::BooleanBuffer;
 use memchr::memmem::Finder;
 
-use crate::column::{Column, range_of, span};
+use crate::column::{Column, span};
 use crate::datum::Kind;
 use crate::truths::Truths;
 
 /// Computes a slot from each text and its start in the column's buffer.
 #[inline]
 fn map(texts: &Column, kind: Kind, compute: impl Fn(&[u8], usize) -> i64) -> Option<Column> {
-    let heap = texts.heap();
-    let of_slot = |slot: &i64| compute(&heap[range_of(*slot)], range_of(*slot).start);
-    let slots = || texts.slots().iter().map(of_slot).collect();
-    (texts.kind() == Kind::Text).then(|| texts.with_slots(kind, slots()))
+    (texts.kind() == Kind::Text).then(|| texts.with_slots(kind, texts.map_bytes(compute)))
 }
 
 #[inline]
@@ -54,14 +50,14 @@ pub fn like(texts: &Column, pattern: &str) -> Option<Truths> {
     let mut parts = pattern.split('%').map(str::as_bytes);
     let (first, last) = (parts.next()?, parts.next_back());
     let inner = Vec::from_iter(parts.map(Finder::new));
-    let remainder = |text| {
-        let rest = <[u8]>::strip_prefix(text, first)?;
-        let Some(last) = last else { return rest.is_empty().then_some(rest) };
-        inner.iter().try_fold(rest.strip_suffix(last)?, |rest, part| {
-            Some(&rest[part.find(rest)? + part.needle().len()..])
-        })
-    };
-
-    let is_match = |row| remainder(texts.bytes(row)).is_some();
-    Some(Truths::new(BooleanBuffer::collect_bool(texts.len(), is_match), texts.nulls()))
+    Some(Truths::of_bytes(texts, |text| {
+        let Some(rest) = text.strip_prefix(first) else { return false };
+        let Some(last) = last else { return rest.is_empty() };
+        let remainder = rest.strip_suffix(last).and_then(|middle| {
+            inner.iter().try_fold(middle, |rest, part| {
+                Some(&rest[part.find(rest)? + part.needle().len()..])
+            })
+        });
+        remainder.is_some()
+    }))
 }

@@ -30,6 +30,15 @@ fn is_same_type(a: Kind, b: Kind) -> bool {
     }
 }
 
+/// Whether small decimals meet some that no slot can hold, such as quotients.
+fn has_large_decimals(a: Kind, b: Kind) -> bool {
+    matches!(
+        (a, b),
+        (Kind::Decimal { .. }, Kind::Other | Kind::Mixed)
+            | (Kind::Other | Kind::Mixed, Kind::Decimal { .. })
+    )
+}
+
 #[inline]
 fn pairwise(a: &[i64], b: &[i64], holds: impl Fn(i64, i64) -> bool) -> BooleanBuffer {
     let word = |(a, b): (&[i64], &[i64])| {
@@ -41,7 +50,16 @@ fn pairwise(a: &[i64], b: &[i64], holds: impl Fn(i64, i64) -> bool) -> BooleanBu
 
 /// Tests `a = b`, or else `a < b`.
 fn tested(a: &Column, b: &Column, is_equality: bool) -> Option<Truths> {
-    let results = if a.kind().has_bytes() {
+    let results = if has_large_decimals(a.kind(), b.kind()) {
+        let mut keys = [Vec::new(), Vec::new()];
+        BooleanBuffer::collect_bool(a.len(), |row| {
+            for (key, column) in keys.iter_mut().zip([a, b]) {
+                key.clear();
+                column.get(row).write_key(false, true, key);
+            }
+            if is_equality { keys[0] == keys[1] } else { keys[0] < keys[1] }
+        })
+    } else if a.kind().has_bytes() {
         let (x, y, left, right) = (a.slots(), b.slots(), a.heap(), b.heap());
         match is_equality {
             true => pairwise(x, y, |x, y| left[range_of(x)] == right[range_of(y)]),
@@ -60,6 +78,11 @@ impl Truths {
             Some(known) => Truths { is_true: &results & known, is_false: &!&results & known },
             None => Truths { is_false: !&results, is_true: results },
         }
+    }
+
+    pub(crate) fn of_bytes(column: &Column, holds: impl Fn(&[u8]) -> bool) -> Truths {
+        let results = column.map_bytes(|bytes, _| holds(bytes));
+        Truths::new(BooleanBuffer::collect_bool(results.len(), |row| results[row]), column.nulls())
     }
 
     pub fn unknown(len: usize) -> Truths {
@@ -85,7 +108,7 @@ impl Truths {
     pub fn compare(comparison: Comparison, a: &Column, b: &Column) -> Option<Truths> {
         if a.kind() == Kind::Null || b.kind() == Kind::Null {
             return Some(Truths::unknown(a.len()));
-        } else if !is_same_type(a.kind(), b.kind()) {
+        } else if !is_same_type(a.kind(), b.kind()) && !has_large_decimals(a.kind(), b.kind()) {
             return None;
         }
 
@@ -109,14 +132,18 @@ impl Truths {
         let items = (0..list.len()).map(|row| list.get(row)).filter(|it| *it != Datum::Null);
         let items = Vec::from_iter(items);
         let has_one_form = column.kind().is_whole() || column.kind().has_bytes();
-        let is_found = |row| match column.get(row) {
+        let is_found = |value: Datum<'_>| match value {
             Datum::Null => false,
             value if has_one_form && items.len() <= MAX_SCANNED_ITEMS => items.contains(&value),
             value => items.binary_search_by(|item| item.order(value)).is_ok(),
         };
 
-        let found =
-            Truths::new(BooleanBuffer::collect_bool(column.len(), is_found), column.nulls());
+        let found = if column.kind().has_bytes() {
+            Truths::of_bytes(column, |bytes| is_found(Datum::Bytes(column.kind(), bytes)))
+        } else {
+            let found = BooleanBuffer::collect_bool(column.len(), |row| is_found(column.get(row)));
+            Truths::new(found, column.nulls())
+        };
         Some(match list.has_nulls() {
             true => Truths { is_true: found.is_true, ..Truths::unknown(column.len()) },
             false => found,
@@ -125,6 +152,10 @@ impl Truths {
 
     pub fn negated(self) -> Truths {
         Truths { is_true: self.is_false, is_false: self.is_true }
+    }
+
+    pub fn with_null_as_false(self) -> Truths {
+        Truths::new(self.is_true, None)
     }
 
     pub fn and(&self, other: &Truths) -> Truths {

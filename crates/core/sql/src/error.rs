@@ -245,6 +245,19 @@ impl ValueError {
         ValueError::new(ValueErrorKind::DivisionByZero, "Division by zero.".to_owned())
     }
 
+    /// The kind and the message, as a value that a column can have.
+    pub(crate) fn to_text(&self) -> String {
+        format!("{:?} {}", self.0.kind, self.0.message)
+    }
+
+    pub(crate) fn of_text(text: &str) -> ValueError {
+        use ValueErrorKind::*;
+        let (name, message) = text.split_once(' ').expect("it begins with its kind");
+        let kinds = [Malformed, Mismatch, OutOfRange, Limit, DivisionByZero, Cardinality];
+        let kind = kinds.into_iter().find(|kind| format!("{kind:?}") == name);
+        ValueError::new(kind.unwrap_or(Argument), message.to_owned())
+    }
+
     pub(crate) fn with_source(
         mut self,
         source: impl std::error::Error + Send + Sync + 'static,

@@ -5,6 +5,7 @@
 //! expression then fails its query (`failure.rs`), or goes to the processing log.
 
 mod batch;
+mod deferred;
 mod failure;
 
 use std::borrow::Cow;
@@ -23,6 +24,7 @@ use crate::limits::{MAX_EXPRESSION_BYTES, MAX_LAMBDA_CALLS, MAX_STATEMENT_BYTES}
 use crate::types::Type;
 use crate::value::{Outcome, Row, Value};
 use crate::warning::WarningCode;
+pub(crate) use deferred::Deferral;
 pub(crate) use failure::{FailedExpression, check_all, eval_all_or_fail, fallible};
 
 /// A compiled expression.
@@ -62,6 +64,9 @@ enum Kind {
     /// A logical operator: OR if the flag is `true`, AND if it is `false`. The flag is the operand
     /// value that short-circuits the evaluation.
     Junction(bool),
+    /// The AND of a filter, which also ends at an operand that is NULL.
+    Conditions,
+    Deferred(Deferral),
     IsNull,
     Between,
     In,
@@ -122,6 +127,20 @@ impl Program {
             checks_null_rules: host.warns_of_nonstandard_results().into(),
             checks_truncation: host.warns_of_nonstandard_results().into(),
         })
+    }
+
+    /// Compiles a condition for which NULL is as good as false. As in PostgreSQL, its parts are
+    /// evaluated only until one is not true.
+    pub fn condition(expr: &Expr, host: &Arc<dyn Host>) -> Result<Program> {
+        let mut program = Program::new(expr, host)?;
+        let mut nodes = vec![&mut program.root];
+        while let Some(node) = nodes.pop() {
+            if let Kind::Junction(false) = node.kind {
+                node.kind = Kind::Conditions;
+                nodes.extend(&mut node.args);
+            }
+        }
+        Ok(program)
     }
 
     pub fn all(exprs: &[Expr], host: &Arc<dyn Host>) -> Result<Vec<Program>> {
@@ -329,6 +348,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Postgres(Function::In) if let Some(set) = take_constant_list(args) => Kind::Member(set),
         Op::Postgres(function) if let Some(test) = function.comparison() => Kind::Order(test),
         Op::Call(name) if name == "COALESCE" || name == "IFNULL" => Kind::Coalesce,
+        Op::Call(name) if let Some(deferral) = Deferral::named(name) => Kind::Deferred(deferral),
         Op::Like { escape } => Kind::Like(*escape),
         Op::Case { has_operand } => Kind::Case { has_operand: *has_operand },
         Op::Cast => Kind::Cast(expr.args[0].ty.clone(), expr.ty.clone()),
@@ -520,6 +540,10 @@ impl Node {
                 self.call(body, *takes_nulls, *is_concatenation, *overflows, row, frame)
             }
             Kind::Case { has_operand } => self.case(*has_operand, row, frame),
+            Kind::Conditions => {
+                args.iter().all(|arg| arg.get(row, frame).as_bool() == Some(true)).into()
+            }
+            Kind::Deferred(deferral) => self.deferred(*deferral, row, frame),
             Kind::Array => Value::array(args.iter().map(|arg| arg.eval(row, frame))),
             Kind::Struct => Value::structure(args.iter().map(|arg| arg.eval(row, frame))),
             Kind::Map => Value::map(

@@ -291,6 +291,9 @@ impl fmt::Display for Expr {
                 symbol => write!(f, "({})", joined(args, &format!(" {symbol} "))),
             },
             Op::RowNumber { .. } => f.write_str("ROW_NUMBER()"),
+            Op::Call(name) if eval::Deferral::named(name) == Some(eval::Deferral::OrFail) => {
+                args[1].fmt(f)
+            }
             Op::Call(name) if name == "COUNT" && args.is_empty() => f.write_str("COUNT(*)"),
             Op::Call(name) => write!(f, "{name}({})", joined(args, ", ")),
         }

@@ -105,6 +105,9 @@ pub(crate) struct Join {
     /// Whether a SELECT reads the left side first, so that its keys can filter the right one.
     #[serde(skip)]
     pub reads_left_first: bool,
+    /// Whether a SELECT otherwise filters the left side by the keys of the right one, if it can.
+    #[serde(skip)]
+    pub has_large_left_side: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

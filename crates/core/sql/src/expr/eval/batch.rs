@@ -7,9 +7,9 @@
 #[cfg(test)]
 mod tests;
 
-use headwater_columns::{Batch, Builder, Column, KeyTable, Truths};
+use headwater_columns::{Batch, Builder, Column, KeyTable, Kind as ColumnKind, Truths};
 
-use super::{Frame, Kind, Node, Program};
+use super::{Deferral, Frame, Kind, Node, Program};
 use crate::ast::Comparison;
 use crate::builtins::Bound;
 use crate::datums;
@@ -148,8 +148,14 @@ impl Node {
         match &self.kind {
             Kind::Constant(value) => Some(datums::repeated(value, rows.len())),
             Kind::Column(index) => Some(rows.column(*index)),
-            Kind::Order(_) | Kind::Member(_) | Kind::Not | Kind::IsNull | Kind::Junction(_) => {
-                Some(self.truths(rows)?.to_column())
+            Kind::Order(_)
+            | Kind::Member(_)
+            | Kind::Not
+            | Kind::IsNull
+            | Kind::Junction(_)
+            | Kind::Conditions => Some(self.truths(rows)?.to_column()),
+            Kind::Deferred(deferral) => {
+                self.without_failures(*deferral, rows).or_else(|| self.evaluated(rows))
             }
             Kind::Case { has_operand: false } => self.branches(rows),
             Kind::Call { body, takes_nulls, kernel: Some(kernel), .. } => {
@@ -159,12 +165,24 @@ impl Node {
         }
     }
 
+    fn without_failures(&self, deferral: Deferral, rows: Rows<'_>) -> Option<Column> {
+        let values = self.args[0].column(rows)?;
+        match deferral {
+            Deferral::OrElse => Some(values),
+            Deferral::Failure => Some(Column::null(rows.len())),
+            Deferral::OrFail => {
+                (self.args[1].column(rows)?.kind() == ColumnKind::Null).then_some(values)
+            }
+        }
+    }
+
     fn truths(&self, rows: Rows<'_>) -> Option<Truths> {
         let arg = |index: usize| self.args[index].column(rows);
         let by_kernel = match &self.kind {
             Kind::Not => return self.args[0].truths(rows).map(Truths::negated),
             Kind::IsNull => return Some(Truths::is_null(&arg(0)?)),
             Kind::Junction(is_or) => return self.junction(*is_or, rows),
+            Kind::Conditions => return self.junction(false, rows),
             Kind::Order(operator) => Truths::compare(comparison(*operator), &arg(0)?, &arg(1)?),
             Kind::Member(list) if list.len() <= rows.len() => {
                 Truths::is_member(&arg(0)?, &datums::column(list))
@@ -183,7 +201,11 @@ impl Node {
 
     /// OR is computed as the negated AND of its negated operands.
     fn junction(&self, is_or: bool, rows: Rows<'_>) -> Option<Truths> {
-        let signed = |truths: Truths| if is_or { truths.negated() } else { truths };
+        let signed = |truths: Truths| match self.kind {
+            Kind::Conditions => truths.with_null_as_false(),
+            _ if is_or => truths.negated(),
+            _ => truths,
+        };
         let mut all = signed(self.args[0].truths(rows)?);
 
         for arg in &self.args[1..] {
@@ -261,10 +283,11 @@ impl Node {
 }
 
 /// The distinct rows of a batch and each row's place among them, if many are repeated. Equal
-/// doubles and decimals can have different results, so only other kinds count as repeated.
+/// doubles can have different results, and so can equal decimals unless they have one kind.
 fn distinct_rows(batch: &Batch, host: &dyn Host) -> Option<(Batch, Vec<u32>)> {
-    let has_one_form =
-        |it: &Column| it.kind().is_whole() || it.kind() == headwater_columns::Kind::Text;
+    let has_one_form = |it: &Column| {
+        it.kind().is_whole() || matches!(it.kind(), ColumnKind::Text | ColumnKind::Decimal { .. })
+    };
     if batch.len < SAMPLE_ROWS || !batch.columns.iter().all(has_one_form) {
         return None;
     }

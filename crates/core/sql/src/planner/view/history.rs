@@ -62,6 +62,7 @@ impl Planner<'_> {
             use_iso_style(&mut relation, &mut exprs);
         }
         relation.optimize_joins(&binder.row_counts());
+        binder.defer_failures(&mut relation, &mut exprs);
         let ordered_enums = std::mem::take(&mut binder.orders.ordered_enums);
         let ordered_texts = std::mem::take(&mut binder.orders.ordered_texts);
         let uses = std::mem::take(&mut binder.uses);

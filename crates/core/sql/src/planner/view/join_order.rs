@@ -5,9 +5,10 @@
 //! keeps the order of its FROM, on which its stored state depends.
 
 use super::binder::Binder;
-use super::relation::{ColumnSet, INNER, Join, Relation, equated};
-use super::types::args_of;
-use crate::expr::postgres::Function;
+use super::failures::{MAX_INLINED_NODES, has_effects, inlined};
+use super::relation::{ColumnSet, INNER, Join, Relation, equated, reads_only};
+use super::types::{all_of, args_of, predicate};
+use crate::expr::postgres::{Function, REAL};
 use crate::expr::{Expr, Op};
 use crate::plan::view::Matching;
 use crate::types::Type;
@@ -15,7 +16,7 @@ use crate::types::Type;
 /// Smaller joins keep their written order, and so the order of their rows.
 const MIN_ORDERED_ROWS: f64 = 10_000.0;
 
-/// The assumed share of the rows that satisfy an equality, and any other condition.
+/// The assumed share of the rows that satisfy an equality or LIKE, and any other condition.
 const EQUALITY_SHARE: f64 = 0.1;
 const OTHER_SHARE: f64 = 0.3;
 /// The assumed number of rows in a group, and of elements in an array.
@@ -49,6 +50,8 @@ impl Relation {
                 && !is_upward
             {
                 join.share_constants();
+            } else if !is_upward {
+                relation.filter_before_grouping();
             }
             relation.inputs_mut().into_iter().for_each(|input| visit(input, is_upward));
             if let Relation::Join(join) = relation
@@ -59,6 +62,28 @@ impl Relation {
         }
         visit(self, true);
         visit(self, false);
+    }
+
+    /// Moves the conditions on the keys of groups to the rows of those groups.
+    fn filter_before_grouping(&mut self) {
+        let Relation::Filter(input, conditions) = self else { return };
+        let Relation::Aggregate(groups) = &mut **input else { return };
+
+        // A condition can tell the two zeros of a double apart, which are one group.
+        let keys = groups.keys.iter().filter(|(_, key)| {
+            !key.ty.contains(&|it| [Type::Double, REAL].contains(it))
+                && key.node_count() <= MAX_INLINED_NODES
+        });
+        let keys: ColumnSet = keys.map(|(id, _)| *id).collect();
+        conditions.retain(|condition| {
+            let moved = (!keys.is_empty() && reads_only(condition, &keys))
+                .then(|| inlined(condition, &groups.keys));
+            moved.filter(|it| !has_effects(it)).map(|it| groups.input.filter(it)).is_none()
+        });
+
+        if conditions.is_empty() {
+            *self = std::mem::replace(&mut **input, Relation::Empty);
+        }
     }
 
     /// Adds the conditions that all rows of the relation satisfy.
@@ -127,7 +152,13 @@ impl Relation {
 
         let (mut parts, mut conditions) = (Vec::new(), Vec::new());
         self.list_joined(&mut parts, &mut conditions);
-        parts.iter_mut().for_each(|part| part.order_joins(counts));
+        for part in &mut parts {
+            let disjunctions = conditions.iter().filter(|it| it.op == Op::Or && has_large(counts));
+            for implied in Vec::from_iter(disjunctions.filter_map(|it| implied_for(part, it))) {
+                part.filter(implied);
+            }
+            part.order_joins(counts);
+        }
 
         let sizes = parts.iter().map(|part| part.size(counts)).collect::<Option<Vec<_>>>();
         let is_large = |size: &Size| size.rows >= MIN_ORDERED_ROWS * size.share;
@@ -141,8 +172,31 @@ impl Relation {
     }
 }
 
+fn has_large(counts: &[Option<u64>]) -> bool {
+    counts.iter().flatten().any(|count| *count as f64 >= MIN_ORDERED_ROWS)
+}
+
 fn share_of(condition: &Expr) -> f64 {
-    if args_of(Function::Equal, condition).is_some() { EQUALITY_SHARE } else { OTHER_SHARE }
+    match condition.op {
+        Op::Postgres(Function::Equal | Function::Like) => EQUALITY_SHARE,
+        _ => OTHER_SHARE,
+    }
+}
+
+/// What an OR requires of one relation, if each of its branches requires something. What they all
+/// require is a condition by itself already.
+fn implied_for(part: &Relation, disjunction: &Expr) -> Option<Expr> {
+    let columns = part.columns();
+    let branches = Vec::from_iter(disjunction.args.iter().map(Expr::conjuncts));
+    let is_own = |it: &&Expr| {
+        reads_only(it, &columns)
+            && !has_effects(it)
+            && !branches.iter().all(|other| other.contains(it))
+    };
+
+    let own =
+        |branch: &Vec<&Expr>| all_of(branch.iter().copied().filter(is_own).cloned().collect());
+    Some(predicate(Op::Or, branches.iter().map(own).collect::<Option<_>>()?))
 }
 
 /// Joins `parts` without their conditions.
@@ -206,15 +260,23 @@ impl Join {
     /// Whether the right side is large, and the left one will have partners for only a small part
     /// of it. `counts` may be empty.
     pub fn has_few_left_keys(&self, counts: &[Option<u64>]) -> bool {
-        let is_large = |count: &u64| *count as f64 >= MIN_ORDERED_ROWS;
-        if self.kind.preserves(1) || !counts.iter().flatten().any(is_large) {
+        if self.kind.preserves(1) || !has_large(counts) {
             return false;
         }
 
         let [Some(left), Some(right)] = self.sides.each_ref().map(|side| side.size(counts)) else {
             return false;
         };
-        right.rows >= MIN_ORDERED_ROWS && left.share < 1.0 && left.rows * GROUP_ROWS <= right.rows
+        // The keys also remove the rows of which groups are formed.
+        let is_grouped = matches!(&self.sides[1], Relation::Aggregate(it) if !it.keys.is_empty());
+        let rows = if is_grouped { right.rows * GROUP_ROWS } else { right.rows };
+        rows >= MIN_ORDERED_ROWS && left.share < 1.0 && left.rows * GROUP_ROWS <= rows
+    }
+
+    /// Whether the left side reads so many rows that it pays to remove those without a partner early.
+    pub fn has_large_left_side(&self, counts: &[Option<u64>]) -> bool {
+        let size = has_large(counts).then(|| self.sides[0].size(counts)).flatten();
+        size.is_some_and(|it| it.rows >= MIN_ORDERED_ROWS * it.share && !self.sides[0].is_small())
     }
 
     fn share_constants(&mut self) {

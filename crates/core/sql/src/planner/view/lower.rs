@@ -215,8 +215,17 @@ impl Lowering<'_> {
         }
 
         let reads_left_first = key_count > 0 && join.has_few_left_keys(&self.row_counts);
-        let join =
-            Join { kind: join.kind, key_count, widths, condition, max_rows, reads_left_first };
+        let has_large_left_side = key_count > 0 && join.has_large_left_side(&self.row_counts);
+        let kind = join.kind;
+        let join = Join {
+            kind,
+            key_count,
+            widths,
+            condition,
+            max_rows,
+            reads_left_first,
+            has_large_left_side,
+        };
         Ok((self.add(Operator::Join(inputs, join))?, layout))
     }
 

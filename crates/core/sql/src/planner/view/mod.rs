@@ -17,6 +17,7 @@ mod derivation;
 mod describe;
 mod enums;
 mod expr;
+mod failures;
 mod from;
 mod functions;
 mod generic;

@@ -68,3 +68,35 @@ fn a_constant_reaches_the_other_side_of_a_join_unless_that_is_preserved() {
         assert_eq!(select(&world, &query, usize::MAX).unwrap(), [format!(r#"{{"N":{count}}}"#)]);
     }
 }
+
+#[test]
+fn a_constant_reaches_the_rows_of_a_correlated_aggregate() {
+    let query = "(SELECT (SELECT count(*) FROM orders o WHERE o.id = c.id) AS n FROM customers c \
+                 WHERE c.id = 3)";
+    let world = shop();
+    let Ok(Planned::Select(plan)) = world.plan(query) else { panic!("{query}") };
+
+    assert!(plan.inputs.iter().all(|input| input.bounds.keys.is_some()));
+    assert_eq!(select(&world, query, usize::MAX).unwrap(), [r#"{"N":1}"#]);
+}
+
+#[test]
+fn the_branches_of_an_or_filter_each_side_of_a_large_join() {
+    let mut world = shop();
+    let counts = [("customers", 10), ("orders", 20_000)];
+    world.row_counts = counts.map(|(topic, count)| (topic.to_owned(), count)).into();
+
+    for (condition, filter_count, count) in [
+        ("c.country = 1 AND o.id < 10 OR c.id = 2 AND o.id > 1979", 2, 7),
+        ("c.country = 1 AND o.id < 10 OR c.id = 2", 1, 205),
+        ("o.id < 10 OR c.id = 2", 0, 209),
+    ] {
+        let query = format!(
+            "(SELECT count(*) AS n FROM orders o JOIN customers c ON o.customer = c.id \
+             WHERE {condition})"
+        );
+        let Ok(Planned::Select(plan)) = world.plan(&query) else { panic!("{query}") };
+        assert_eq!(plan.to_string().matches("Filter").count(), filter_count, "{plan}");
+        assert_eq!(select(&world, &query, usize::MAX).unwrap(), [format!(r#"{{"N":{count}}}"#)]);
+    }
+}

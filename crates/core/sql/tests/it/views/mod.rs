@@ -8,6 +8,7 @@ mod collations;
 mod column_types;
 mod database_types;
 mod expressions;
+mod failures;
 mod functions;
 mod generator;
 mod generic_plans;

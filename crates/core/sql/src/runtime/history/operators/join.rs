@@ -1,8 +1,8 @@
 //! A hash join, which keeps its right side in memory and passes its left side through.
 //!
 //! If the right side does not fit, both are sorted by their keys, and joined one range of keys at a
-//! time. A left side that the planner expects to be far smaller is read first and kept, so that its
-//! keys can filter the right one.
+//! time. A left side that the planner expects to be far smaller is read first and kept. The keys of
+//! the side that ends first can filter the other one.
 
 use std::sync::Arc;
 
@@ -123,14 +123,21 @@ pub(super) struct Joiner {
     waiting: [Option<Sorter>; 2],
     /// The same after the side has ended.
     sorted: [Option<Sorted>; 2],
-    left_keys: Option<KeyFilter>,
+    /// The keys of the side that ends first, if they are to filter the other one.
+    first_keys: Option<KeyFilter>,
     /// The right rows in memory, with their last key if others follow.
     right: Option<(Arc<RightSide>, Option<Vec<u8>>)>,
 }
 
 impl Joiner {
-    pub fn new(join: &Join, host: &Arc<dyn Host>, memory: &Memory) -> Result<Joiner> {
-        let condition = join.condition.as_ref().map(|it| Program::new(it, host)).transpose()?;
+    pub fn new(
+        join: &Join,
+        keeps_keys: bool,
+        host: &Arc<dyn Host>,
+        memory: &Memory,
+    ) -> Result<Joiner> {
+        let condition =
+            join.condition.as_ref().map(|it| Program::condition(it, host)).transpose()?;
         let &Join { kind, key_count, widths, .. } = join;
         let plan = Arc::new(Plan { kind, key_count, widths, condition, seed: host.random() });
 
@@ -140,7 +147,7 @@ impl Joiner {
             reservation: memory.reservation(),
             waiting: [None, None],
             sorted: [None, None],
-            left_keys: join.reads_left_first.then(filter),
+            first_keys: keeps_keys.then(filter),
             right: None,
             plan,
         })
@@ -151,21 +158,26 @@ impl Joiner {
         self.right.as_ref().map(|(right, _)| Arc::clone(right))
     }
 
-    pub fn add_left(&mut self, batch: Batch, space: &mut Space) -> Result<()> {
-        if let Some(keys) = &mut self.left_keys {
+    fn note_keys(&mut self, batch: &Batch) {
+        if let Some(keys) = &mut self.first_keys {
             keys.insert(&batch.project(0..self.plan.key_count));
         }
+    }
+
+    pub fn add_left(&mut self, batch: Batch, space: &mut Space) -> Result<()> {
+        self.note_keys(&batch);
         let unsorted = || Sorter::new(Vec::new(), &space.memory);
         Ok(self.waiting[0].get_or_insert_with(unsorted).push(batch, space)?)
     }
 
-    /// The keys of the left side, if that has ended first.
-    pub fn take_left_keys(&mut self) -> Option<KeyFilter> {
-        self.left_keys.take()
+    /// Must be called when a side has ended.
+    pub fn take_first_keys(&mut self) -> Option<KeyFilter> {
+        self.first_keys.take()
     }
 
     pub fn add_right(&mut self, batch: Batch, space: &mut Space) -> Result<()> {
         let batch = self.builder.needed(batch);
+        self.note_keys(&batch);
         if let Some(sorter) = &mut self.waiting[1] {
             return Ok(sorter.push(batch, space)?);
         }

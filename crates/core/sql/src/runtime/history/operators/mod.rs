@@ -24,8 +24,9 @@ use super::output::Output;
 use crate::ast::JoinKind;
 use crate::collection::CollectionKind;
 use crate::error::Result;
+use crate::expr::Expr;
 use crate::expr::eval::Program;
-use crate::plan::view::{Matching, Operator, View};
+use crate::plan::view::{Join, Matching, Operator, View};
 use crate::planner::Select;
 use crate::runtime::Next;
 use crate::runtime::source::TopicFormat;
@@ -56,7 +57,7 @@ struct Node {
 enum State {
     Pass,
     Stage(Stage),
-    /// With the node and the columns that the keys of its right side come from.
+    /// With the node and the columns that the keys of its later side come from.
     Join(Box<Joiner>, (usize, Vec<usize>)),
     Aggregate(Box<Groups>),
     Partitions(Box<Partitions>),
@@ -67,7 +68,10 @@ enum State {
 fn origin_of(operators: &[Operator], index: usize, columns: Vec<usize>) -> (usize, Vec<usize>) {
     let all = || columns.iter().copied();
     let below = match &operators[index] {
-        Operator::Filter(input, _) if !matches!(operators[*input], Operator::Read(_)) => {
+        // One key is tested in less time than most conditions, and several in more.
+        Operator::Filter(input, _)
+            if columns.len() == 1 || !matches!(operators[*input], Operator::Read(_)) =>
+        {
             Some((*input, columns.clone()))
         }
         Operator::Project(input, exprs) => {
@@ -91,21 +95,35 @@ fn origin_of(operators: &[Operator], index: usize, columns: Vec<usize>) -> (usiz
     below.map_or((index, columns), |(input, columns)| origin_of(operators, input, columns))
 }
 
+/// Whether the join at `index`, or the filter after it, removes the left rows without a partner.
+fn needs_partners(operators: &[Operator], index: usize, plan: &Join) -> bool {
+    let conditions = Operator::filter_of(operators, index).map(Expr::conjuncts).unwrap_or_default();
+    let requires_mark = conditions.iter().any(|it| it.as_column() == Some(plan.widths[0]));
+    !plan.kind.preserves(0) || plan.kind == Matching::Mark && requires_mark
+}
+
 impl State {
     fn new(operators: &[Operator], index: usize, shared: &Shared<'_>) -> Result<State> {
         let Shared { host, memory, .. } = shared;
         Ok(match &operators[index] {
             Operator::Read(_) | Operator::Empty | Operator::Union(_) => State::Pass,
-            Operator::Filter(_, it) => State::Stage(Stage::Filter(Program::new(it, host)?.into())),
+            Operator::Filter(_, it) => {
+                State::Stage(Stage::Filter(Program::condition(it, host)?.into()))
+            }
             Operator::Project(_, it) => {
                 State::Stage(Stage::Project(Program::all(it, host)?.into()))
             }
             Operator::Unnest(_) => State::Stage(Stage::Unnest),
             Operator::Clock(..) => unreachable!("the time of a SELECT is a constant"),
-            Operator::Join([_, right], plan) => State::Join(
-                Box::new(Joiner::new(plan, host, memory)?),
-                origin_of(operators, *right, (0..plan.key_count).collect()),
-            ),
+            Operator::Join(sides, plan) => {
+                let keeps_keys = plan.reads_left_first
+                    || plan.has_large_left_side && needs_partners(operators, index, plan);
+                let later = sides[usize::from(plan.reads_left_first)];
+                State::Join(
+                    Box::new(Joiner::new(plan, keeps_keys, host, memory)?),
+                    origin_of(operators, later, (0..plan.key_count).collect()),
+                )
+            }
             Operator::Aggregate(_, plan) => {
                 State::Aggregate(Groups::new(Arc::new(plan.clone()), host.random(), memory).into())
             }
@@ -286,11 +304,13 @@ impl Operators {
         };
 
         if side == 1 {
-            return joiner.end_right(space);
+            joiner.end_right(space)?;
         }
-        let keys = joiner.take_left_keys();
-        let (origin, columns) = (*origin, std::mem::take(columns));
-        self.nodes[origin].key_filters.extend(keys.map(|it| Stage::Keys(Arc::new((it, columns)))));
+        if let Some(keys) = joiner.take_first_keys() {
+            // A lower join has been expected to remove more rows, so its keys are tested first.
+            let (origin, stage) = (*origin, Stage::Keys(Arc::new((keys, std::mem::take(columns)))));
+            self.nodes[origin].key_filters.insert(0, stage);
+        }
         Ok(())
     }
 }

@@ -200,7 +200,10 @@ impl Work {
             Some(Stage::Project(programs)) => self.project(stage, programs, &rows),
             Some(Stage::Unnest) => self.unnest(stage, &rows),
             Some(Stage::Keys(keys)) => {
-                rows.take(&keys.0.possible_rows(&rows.batch.project(keys.1.iter().copied())))
+                match keys.0.possible_rows(&rows.batch.project(keys.1.iter().copied())) {
+                    Some(possible) => rows.take(&possible),
+                    None => rows,
+                }
             }
             Some(Stage::Probe(right)) => {
                 let (left, probe) = right.begin(rows.batch);
