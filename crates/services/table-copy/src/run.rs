@@ -4,7 +4,7 @@
 //! An item of the first is a key and 8 bytes: twice the offset, plus 1 for a deletion. The run ends
 //! with a directory, whose item for a block has its two spans, the number of the versions before it
 //! (8 bytes), its newest offset (8), and its first key. That offset is the highest possible one if
-//! the block has a deletion, or two versions of one key.
+//! the block has a deletion, or a version of the same key as the one before it.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -110,8 +110,12 @@ impl Run {
         (&self.directory.get(block)[2 * SPAN_BYTES..]).get_u64()
     }
 
-    /// Whether a block has only one version of each of its keys, none of which is a deletion or
-    /// from `end` on.
+    pub fn first_key(&self, block: usize) -> &[u8] {
+        &self.directory.get(block)[HEADER_BYTES..]
+    }
+
+    /// Whether a block has only the newest version of each of its keys, none of which is a deletion
+    /// or from `end` on.
     pub fn has_only_rows(&self, block: usize, end: i64) -> bool {
         (&self.directory.get(block)[2 * SPAN_BYTES + 8..]).get_i64() < end
     }
@@ -167,6 +171,8 @@ pub(crate) struct RunWriter {
     first_key: Vec<u8>,
     versions_before: u64,
     newest_offset: i64,
+    /// The last key of the block before.
+    previous_key: Option<Vec<u8>>,
     keys: PageBuilder,
     records: PageBuilder,
     versions: u64,
@@ -185,6 +191,7 @@ impl RunWriter {
             first_key,
             versions_before: 0,
             newest_offset: 0,
+            previous_key: None,
             keys,
             records,
             versions,
@@ -198,7 +205,8 @@ impl RunWriter {
             entry.key.clone_into(&mut self.first_key);
             (self.versions_before, self.newest_offset) = (self.versions, entry.offset);
         }
-        let is_older = self.keys.last().is_some_and(|last| Entry::decode(last).key == entry.key);
+        let last_key = self.keys.last().map(|last| Entry::decode(last).key);
+        let is_older = last_key.or(self.previous_key.as_deref()) == Some(entry.key);
         let offset = if is_older || entry.is_deletion { i64::MAX } else { entry.offset };
         self.newest_offset = self.newest_offset.max(offset);
 
@@ -217,6 +225,7 @@ impl RunWriter {
             return Err(Error::Closed);
         }
 
+        self.previous_key = self.keys.last().map(|last| Entry::decode(last).key.to_vec());
         let mut header = Vec::with_capacity(HEADER_BYTES);
         for page in [self.keys.take(), self.records.take()] {
             let span = self.write(&page)?;

@@ -1,6 +1,6 @@
 //! Reads all rows of a snapshot in the order of their keys.
 //!
-//! A scan reads only keys, and mostly just one or two of each block. It yields ranges of the versions
+//! A scan reads only keys, and mostly just those of a few blocks of each segment. It yields ranges of the versions
 //! of segments, whose records or columns other threads can read.
 
 use std::ops::Range;
@@ -10,7 +10,7 @@ use crate::Result;
 use crate::cursor::{Cursor, Cursors};
 use crate::derived::{ColumnId, Part};
 use crate::page::Page;
-use crate::run::Entry;
+use crate::run::{Entry, Run};
 use crate::snapshot::Snapshot;
 
 pub struct Scan {
@@ -72,6 +72,18 @@ fn last_before(cursor: &Cursor, next: Option<&[u8]>) -> usize {
     }
 }
 
+/// The last block of its segment up to which the blocks after `block` have only rows before the key
+/// `next`. The directory shows that, so their keys need not be read.
+fn last_whole_block(run: &Run, block: usize, end: i64, next: Option<&[u8]>) -> usize {
+    let is_whole = |&later: &usize| {
+        run.segment_of(later) == run.segment_of(block)
+            && run.has_only_rows(later, end)
+            && run.has_only_rows(later + 1, end)
+            && next.is_none_or(|next| run.first_key(later + 1) <= next)
+    };
+    (block + 1..run.block_count() - 1).take_while(is_whole).last().unwrap_or(block)
+}
+
 impl Scan {
     /// Returns `None` at the end.
     pub fn next_batch(&mut self) -> Result<Option<Batch>> {
@@ -82,13 +94,24 @@ impl Scan {
                 let part = &self.snapshot.parts[cursor.source];
                 let has_only_rows = part.run.has_only_rows(cursor.block, end);
                 let last = if has_only_rows { last_before(cursor, next) } else { cursor.row };
-                if !is_deletion && !batch.add(part, cursor, last + 1 - cursor.row) {
+                let (mut block, mut count) = (cursor.block, last + 1 - cursor.row);
+                if has_only_rows && last + 1 == cursor.keys.count() {
+                    block = last_whole_block(&part.run, block, end, next);
+                }
+                if block > cursor.block {
+                    let [from, to] =
+                        [cursor.block, block].map(|it| part.run.versions_before(it + 1));
+                    count += (to - from) as usize;
+                }
+                if !is_deletion && !batch.add(part, cursor, count) {
                     break;
                 }
 
                 let last_key = Entry::decode(cursor.keys.get(last)).key;
                 last_key.clone_into(self.last_key.get_or_insert_default());
-                self.versions.current().expect("it has just been read").row = last;
+                // With the last row of its page, the next step leads to the block after `block`.
+                let cursor = self.versions.current().expect("it has just been read");
+                (cursor.block, cursor.row) = (block, last);
             }
             self.versions.step()?;
         }

@@ -301,3 +301,18 @@ fn a_scan_of_several_segments_passes_whole_blocks_and_stops_at_each_change() {
         assert!(scanned(&snapshot).iter().eq(rows_at(&log, end).values()), "at {end}");
     }
 }
+
+#[test]
+fn a_scan_finds_the_older_version_with_which_a_block_begins() {
+    // Each record fills a block.
+    let log = ["a", "b", "c", "d", "e", "f", "c"].into_iter().zip(0..);
+    let log = Vec::from_iter(log.map(|(key, at)| record(at, key, &at.to_string().repeat(40_000))));
+    let directory = TempDir::new("copy");
+    let mut copy = open(&directory, &Space::new(LIMITS));
+    copy.append(changes(&log), 7, 7).unwrap();
+
+    for end in [6, 7] {
+        let snapshot = copy.version().at(end, |_| false).unwrap();
+        assert!(scanned(&snapshot).iter().eq(rows_at(&log, end).values()), "{end}");
+    }
+}
