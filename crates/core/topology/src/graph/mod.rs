@@ -324,6 +324,8 @@ fn new_spec(options: &Materialized, layout: Layout, formats: Formats) -> StoreSp
         formats,
         internal: false,
         cached: options.cached && !matches!(layout, Layout::Versioned { .. }),
+        caches_new_keys: options.caches_new_keys,
+        suffix_bytes: options.suffix_bytes,
         topic: String::new(),
         changelog_id: None,
         emitter: None,

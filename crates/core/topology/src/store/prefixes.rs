@@ -9,7 +9,7 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
 use super::layout::{DATA, prefix_end, split_value};
-use super::{Order, ReadStore};
+use super::{KeyFilter, Order, ReadStore, StoreSpec};
 use crate::error::Result;
 
 /// The number of entries that a range keeps beyond those requested, to replace deleted ones.
@@ -116,11 +116,23 @@ pub(super) struct PrefixCache {
     bytes: usize,
     /// The limit while one record is processed. The task evicts only between records.
     max_bytes: usize,
+    /// The number of bytes that follow each prefix, and the prefixes that may have entries. While a
+    /// table is first loaded, a join looks up many that have none.
+    filter: Option<(usize, KeyFilter)>,
+    no_entries: Arc<FirstEntries>,
 }
 
 impl PrefixCache {
-    pub fn new(max_bytes: usize) -> PrefixCache {
-        PrefixCache { ranges: BTreeMap::new(), hand: Box::default(), bytes: 0, max_bytes }
+    pub fn open(spec: &StoreSpec, store: &dyn ReadStore, max_bytes: usize) -> Result<PrefixCache> {
+        let filter = spec.suffix_bytes.map(|_| KeyFilter::open(spec, store)).transpose()?;
+        Ok(PrefixCache {
+            ranges: BTreeMap::new(),
+            hand: Box::default(),
+            bytes: 0,
+            max_bytes,
+            filter: spec.suffix_bytes.zip(filter.flatten()),
+            no_entries: Arc::new(FirstEntries { entries: Vec::new(), end: None }),
+        })
     }
 
     pub fn bytes(&self) -> usize {
@@ -129,6 +141,10 @@ impl PrefixCache {
 
     /// The cached entries of a prefix, if they are at least `count` or all that it has.
     pub fn get(&mut self, prefix: &[u8], count: usize) -> Option<Arc<FirstEntries>> {
+        if self.filter.as_ref().is_some_and(|(_, filter)| filter.excludes(prefix)) {
+            return Some(Arc::clone(&self.no_entries));
+        }
+
         let Range { first, is_referenced, .. } = self.ranges.get_mut(prefix)?;
         *is_referenced = true;
         (first.entries.len() >= count || first.end.is_none()).then(|| Arc::clone(first))
@@ -167,6 +183,10 @@ impl PrefixCache {
         key: &[u8],
         value: impl FnOnce() -> Result<Option<&'a [u8]>>,
     ) -> Result<()> {
+        self.filter.take_if(|(suffix_bytes, filter)| {
+            !filter.insert(&key[..key.len().saturating_sub(*suffix_bytes)])
+        });
+
         let mut earlier = self.ranges.range_mut::<[u8], _>((Unbounded, Included(key)));
         if let Some((prefix, range)) = earlier.next_back()
             && key.starts_with(prefix)

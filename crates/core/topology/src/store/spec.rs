@@ -18,6 +18,8 @@ pub struct Materialized {
     pub(crate) name: String,
     pub(crate) in_memory: bool,
     pub(crate) cached: bool,
+    pub(crate) caches_new_keys: bool,
+    pub(crate) suffix_bytes: Option<usize>,
     pub(crate) logged: bool,
     pub(crate) retention_ms: Option<i64>,
     pub(crate) original_retention_ms: Option<i64>,
@@ -34,6 +36,8 @@ impl Materialized {
             name: name.into(),
             in_memory: false,
             cached: true,
+            caches_new_keys: true,
+            suffix_bytes: None,
             logged: true,
             retention_ms: None,
             original_retention_ms: None,
@@ -54,6 +58,23 @@ impl Materialized {
     #[must_use]
     pub fn without_cache(self) -> Self {
         Materialized { cached: false, ..self }
+    }
+
+    /// For a processor's key-value store: caches an entry only once it is read. Most keys of a
+    /// large table are written once, and would only displace those that change often.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_caching_new_keys(self) -> Self {
+        Materialized { caches_new_keys: false, ..self }
+    }
+
+    /// Promises that every key in a range of
+    /// [`first_entries`](crate::KeyValueStore::first_entries) has this many bytes after the prefix.
+    /// The store can then know that a prefix has no entries.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn suffix_bytes(self, bytes: usize) -> Self {
+        Materialized { suffix_bytes: Some(bytes), ..self }
     }
 
     /// Writes no changelog, so the state is lost when its task moves.
@@ -158,6 +179,8 @@ pub struct StoreSpec {
     pub(crate) formats: Formats,
     pub(crate) internal: bool,
     pub(crate) cached: bool,
+    pub(crate) caches_new_keys: bool,
+    pub(crate) suffix_bytes: Option<usize>,
     /// The topic name passed to the store's serializers: that of the changelog, even if logging is
     /// disabled.
     pub(crate) topic: String,

@@ -83,13 +83,15 @@ impl State {
             _ => (Vec::new(), false),
         };
 
+        let prefixes = PrefixCache::open(&spec, &*store, cache_bytes)?;
+
         Ok(State {
             store,
             index,
             cache: (cached && spec.cached).then(Cache::default),
             recent: (cached && matches!(spec.layout, Layout::Segmented(_)))
                 .then(RecentWindows::default),
-            prefixes: PrefixCache::new(cache_bytes),
+            prefixes,
             keep_old,
             writer: Writer::new(spec.layout),
             flushed_time: -1,
@@ -180,7 +182,8 @@ impl State {
         if !self.is_cached() {
             return self.store.get(key.stored())?.map(|stored| self.decode(&stored)).transpose();
         }
-        let slot = self.load(key.stored())?;
+        let keeps_absent = self.spec.caches_new_keys;
+        let Some(slot) = self.try_load(key.stored(), keeps_absent)? else { return Ok(None) };
         let entry = self.cache().entry(slot);
         Ok(entry.value.clone().map(|value| Row { value, timestamp: entry.timestamp }))
     }
@@ -225,13 +228,12 @@ impl State {
         record: &mut AnyRecord,
     ) -> Result<Put> {
         self.observe(key.stored());
-        if self.prefixes.bytes() > 0 {
-            self.prefixes.update(key.serialized(), || {
-                encode(&self.spec, &mut self.scratch, record.value.as_ref(), record.timestamp)?;
-                Ok(record.value.is_some().then_some(&self.scratch[8..]))
-            })?;
-        }
-        if self.is_cached() {
+        self.prefixes.update(key.serialized(), || {
+            encode(&self.spec, &mut self.scratch, record.value.as_ref(), record.timestamp)?;
+            Ok(record.value.is_some().then_some(&self.scratch[8..]))
+        })?;
+        let takes_any = self.spec.caches_new_keys;
+        if self.cache.as_mut().is_some_and(|it| takes_any || it.find(key.stored()).is_some()) {
             return self.put_in_cache(key, record).map(|()| Put::Cached);
         }
 
@@ -594,18 +596,24 @@ impl State {
     /// Returns the index of a key's cache entry, loading the entry from the underlying store on a
     /// miss.
     fn load(&mut self, key: &[u8]) -> Result<usize> {
+        self.try_load(key, true).map(|slot| slot.expect("an absent key gets an entry too"))
+    }
+
+    /// Like [`State::load`], but an absent key gets no entry unless `keeps_absent` is set.
+    fn try_load(&mut self, key: &[u8], keeps_absent: bool) -> Result<Option<usize>> {
         if let Some(slot) = self.cache().find(key) {
             self.hits += 1;
-            return Ok(slot);
+            return Ok(Some(slot));
         }
         self.misses += 1;
         let (value, timestamp, size) = match self.store.get(key)? {
             Some(stored) => {
                 self.decode(&stored).map(|row| (Some(row.value), row.timestamp, stored.len()))?
             }
-            None => (None, -1, 0),
+            None if keeps_absent => (None, -1, 0),
+            None => return Ok(None),
         };
-        Ok(self.cache().insert(key, value, timestamp, size))
+        Ok(Some(self.cache().insert(key, value, timestamp, size)))
     }
 
     fn cache(&mut self) -> &mut Cache {

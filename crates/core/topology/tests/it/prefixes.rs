@@ -60,7 +60,9 @@ fn run(task: &mut Task, command: &str) -> Vec<String> {
 fn first_entries_follow_writes_evictions_and_aborts() {
     for seed in seeds(40) {
         let random = &mut Random::new(seed);
-        let options = [Materialized::new("s"), Materialized::new("s").without_cache()];
+        let plain = Materialized::new("s");
+        let options =
+            [plain.clone().without_cache(), plain.clone().without_caching_new_keys(), plain];
         let options = random.pick(&options);
         let cache_bytes = *random.pick(&[0, 1_500, 1 << 20]);
         let mut model = BTreeMap::new();
@@ -98,6 +100,22 @@ fn first_entries_follow_writes_evictions_and_aborts() {
             assert!(task.metrics().cache_bytes <= cache_bytes);
         }
     }
+}
+
+#[test]
+fn a_new_store_knows_the_prefixes_without_entries() {
+    let options = Materialized::new("s").without_cache().suffix_bytes(1);
+    let mut task = open(&options, 1_000, &MemoryStore::default());
+    for number in 0..100 {
+        assert!(run(&mut task, &format!("first {number:03} 1")).is_empty());
+        run(&mut task, &format!("put {number:03}a x"));
+    }
+    assert_eq!(task.metrics().cache_misses, 0);
+    assert_eq!(run(&mut task, "first 007 1"), ["007a=x"]);
+
+    let store = (task.store(0) as &dyn Any).downcast_ref::<MemoryStore>();
+    let mut restarted = open(&options, 1_000, store.expect("a store in memory"));
+    assert_eq!(run(&mut restarted, "first 008 1"), ["008a=x"]);
 }
 
 #[test]

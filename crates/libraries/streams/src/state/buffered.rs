@@ -44,6 +44,8 @@ pub(crate) struct BufferedStore {
     filter: Option<WindowFilter>,
     /// A filter over both the committed and the uncommitted keys.
     key_filter: Option<KeyFilter>,
+    /// Whether the committed contents are known to be empty. A view's first build is one commit.
+    has_only_changes: bool,
     /// The store's changelog position, including the uncommitted changes. The next commit persists
     /// it.
     pub(crate) checkpoint: Checkpoint,
@@ -58,6 +60,7 @@ impl BufferedStore {
             uncommitted_bytes: 0,
             filter: None,
             key_filter: None,
+            has_only_changes: false,
             checkpoint,
         }
     }
@@ -70,6 +73,7 @@ impl BufferedStore {
         if self.lease.store.is_on_disk() {
             self.filter = WindowFilter::open(spec, &*self.lease.store)?;
             self.key_filter = KeyFilter::open(spec, &*self)?;
+            self.has_only_changes = self.key_filter.is_some() && self.uncommitted_bytes == 0;
         }
         Ok(())
     }
@@ -109,6 +113,7 @@ impl BufferedStore {
 
     fn take_changes(&mut self) -> Changes {
         self.uncommitted_bytes = 0;
+        self.has_only_changes &= self.changes.writes.is_empty();
         if let Some(filter) = &mut self.filter {
             self.changes.deleted_ranges.iter().for_each(|(from, to)| filter.delete_range(from, to));
             self.changes.writes.keys().for_each(|key| filter.insert(key));
@@ -150,7 +155,9 @@ impl BufferedStore {
         order: Order,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
-        while to.is_none_or(|to| from < to && !self.filter_excludes(from, to)) {
+        while !self.has_only_changes
+            && to.is_none_or(|to| from < to && !self.filter_excludes(from, to))
+        {
             let mut deleted = None;
             self.lease.store.scan(from, to, order, &mut |key, value| {
                 deleted = self.changes.deleted_range_of(key);

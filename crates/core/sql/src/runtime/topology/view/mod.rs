@@ -32,6 +32,7 @@ use crate::format::internal::Internal;
 use crate::plan::view::{Join, Matching, Operator, View};
 use crate::plan::{KeyEncoding, Pipeline};
 use crate::runtime::source::TopicFormat;
+use crate::sortable::DIGEST_BYTES;
 use aggregate::Grouping;
 use changes::{Changes, ChangesFormat};
 use clock::ClockedRows;
@@ -76,7 +77,7 @@ impl Builder {
         let result = flows.last().expect("a view has an operator");
 
         let identified = self.publishable(result, Exchange::Digest(view.unique_key.clone()));
-        let store = self.view_store(self.options("ids"));
+        let store = self.view_store(self.options("ids").without_caching_new_keys());
         let updates = self.run(&identified, Some(store), RowIds(store));
         self.table(
             &Rows::stream(with_formats(updates, Some(AnyFormat::new(Internal))), false),
@@ -148,7 +149,8 @@ impl Builder {
         } else {
             self.storable(&rows.flow, false)
         };
-        let store = Some(self.view_store(self.options(&format!("input-{index}"))));
+        let options = self.options(&format!("input-{index}")).without_caching_new_keys();
+        let store = Some(self.view_store(options));
         Ok(self.run(&updates, store, InputReader { store, ..reader }))
     }
 
@@ -248,7 +250,7 @@ impl Builder {
         plan: &Join,
         name: &str,
     ) -> Result<Flow> {
-        let store = self.view_store(self.options(name).without_cache());
+        let store = self.view_store(self.options(name).without_cache().suffix_bytes(DIGEST_BYTES));
 
         let mut results = Vec::new();
         for (side, label) in ["left", "right"].into_iter().enumerate() {
