@@ -97,11 +97,13 @@ impl CopyRead {
         Ok(self)
     }
 
-    /// The copy's index for `scan`. It is defined again if its relation has been changed.
+    /// The copy's index for `scan`. It is defined again if its relation has been changed, and
+    /// indexes with the same keys share one.
     fn index(&self, call: &Call, table: &Collection, scan: &IndexScan) -> Result<Index> {
         let mut indexes = lock(&self.copy.indexes);
-        if let Some((_, index)) = indexes.get(&scan.id).filter(|(keys, _)| keys.fits(table, scan)) {
-            return Ok(index.clone());
+        if let Some(known) = indexes.values().find(|(keys, _)| keys.fits(table, scan)).cloned() {
+            indexes.insert(scan.id, known.clone());
+            return Ok(known.1);
         }
 
         // The index outlives this query, and so must not have its credentials.

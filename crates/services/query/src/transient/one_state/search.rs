@@ -237,8 +237,11 @@ impl<'a> Search<'a> {
             }
             Status::Building => {
                 let build_time = member.copy.began.elapsed();
+                // A transaction that began without a state could read no other relation.
+                let is_transaction =
+                    matches!(self.goal, Goal::Latest { suits_other_views: true, .. });
                 let is_final = match member.cut_topic {
-                    _ if !self.is_alone() => {
+                    _ if !self.is_alone() || is_transaction => {
                         self.call.received_at.elapsed() > self.setting("query.build.wait.ms")
                     }
                     Some(_) => build_time > VIEW_BUILD_WAIT,
