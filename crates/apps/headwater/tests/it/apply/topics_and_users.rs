@@ -207,8 +207,9 @@ fn a_rotation_removes_the_delegation_tokens_that_admin_has_created() {
         let tokens = |arguments: &str| {
             let listing = site.ok("list");
             let mut words = listing.split_whitespace();
-            let server = words.find(|it| it.starts_with("127.0.0.1:")).expect("an address");
-            site.ok(&format!("kafka-delegation-tokens --bootstrap-server {server} {arguments}"))
+            let port: u16 = words.find_map(|it| it.parse().ok()).expect("a port");
+            let server = format!("--bootstrap-server 127.0.0.1:{port}");
+            site.ok(&format!("kafka-delegation-tokens {server} {arguments}"))
         };
         let create = "--create --max-life-time-period -1";
         tokens(create);
