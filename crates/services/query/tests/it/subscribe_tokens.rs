@@ -104,7 +104,7 @@ fn a_grant_on_a_plain_view_neither_opens_nor_closes_its_subscription() {
     let server = Server::open(&options);
     let [admin, bob] = ["admin", "bob"].map(|name| server.user(name));
     admin.run(STAFF);
-    admin.run("CREATE VIEW first AS SELECT pay FROM staff WHERE id = 1;");
+    admin.run("CREATE VIEW first AS SELECT pay FROM pay WHERE id = 1;");
     admin.run("GRANT SELECT ON first TO PUBLIC;");
 
     let first = json!({"sql": "SUBSCRIBE first"});
