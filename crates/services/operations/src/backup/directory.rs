@@ -4,10 +4,11 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::{self, DirBuilder, File, Permissions};
-use std::io::{ErrorKind, Read as _, Write as _};
+use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::thread::{self, JoinHandle};
+use std::vec;
 
 use headwater_client::Uuid;
 use headwater_records::crc32c;
@@ -29,8 +30,8 @@ const LOCK: &str = "backup.lock";
 /// protect the records in it.
 const PRIVATE: u32 = 0o700;
 const SYNCS_AT_ONCE: usize = 8;
-/// A file is verified in blocks of this size.
-const BLOCK_BYTES: usize = 256 * 1024;
+/// A file is verified and read in blocks of this size.
+pub(super) const BLOCK_BYTES: usize = 256 * 1024;
 
 #[derive(Serialize, Deserialize)]
 struct Envelope {
@@ -256,49 +257,67 @@ pub(super) fn check_length(partition: &Path, file: &RecordFile) -> Result<()> {
     Ok(())
 }
 
-/// Reads a backup file, and fails unless its length and checksum match the manifest.
-///
-/// If [`check_file`] has already verified the file, its bytes are rechecked only by CRC-32C, which
-/// takes far less CPU time than SHA-256.
-pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
-    check_length(partition, file)?;
-    let path = file_path(partition, file);
-    let bytes = fs::read(&path).map_err(Error::of_file(&path))?;
-    let crcs = bytes.chunks(BLOCK_BYTES).map(crc32c);
-    let is_unchanged =
-        file.verified_crcs.get().is_some_and(|verified| crcs.eq(verified.iter().copied()));
-    if !is_unchanged {
-        check_hash(&path, file, hash_of(&bytes))?;
-    }
-    Ok(bytes)
+/// Reads a backup file block by block, and returns only bytes that match the manifest's checksum.
+pub(super) struct CheckedFile {
+    pub path: PathBuf,
+    file: File,
+    /// The CRC-32C that each remaining block had when the file's SHA-256 was verified. It takes far
+    /// less CPU time than a second SHA-256.
+    crcs: vec::IntoIter<u32>,
 }
 
-/// Verifies a backup file's SHA-256 block by block, without keeping the file in memory, and stores
-/// each block's CRC in `verified_crcs`.
-pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
-    check_length(partition, file)?;
-    let path = file_path(partition, file);
-    let mut reader = File::open(&path).map_err(Error::of_file(&path))?;
-    let mut block = Vec::with_capacity(BLOCK_BYTES);
-    let mut hash = Context::new(&SHA256);
-    let mut crcs = Vec::new();
-    while (&mut reader)
-        .take(BLOCK_BYTES as u64)
-        .read_to_end(&mut block)
-        .map_err(Error::of_file(&path))?
-        > 0
-    {
-        hash.update(block.as_slice());
-        crcs.push(crc32c(&block));
-        block.clear();
+impl CheckedFile {
+    /// Verifies the whole file first, unless [`check_file`] has done so.
+    pub(super) fn open(partition: &Path, file: &RecordFile) -> Result<Self> {
+        let crcs = match file.verified_crcs.get() {
+            Some(crcs) => check_length(partition, file).map(|()| crcs.clone())?,
+            None => verified_crcs(partition, file)?,
+        };
+        let path = file_path(partition, file);
+        let file = File::open(&path).map_err(Error::of_file(&path))?;
+        Ok(Self { path, file, crcs: crcs.into_iter() })
     }
-    check_hash(&path, file, hash)?;
+
+    /// Appends the next block to `bytes`. Returns false at the end of the file.
+    pub(super) fn read_block(&mut self, bytes: &mut Vec<u8>) -> Result<bool> {
+        let Some(crc) = self.crcs.next() else { return Ok(false) };
+
+        let start = bytes.len();
+        read_block(&self.file, bytes).map_err(Error::of_file(&self.path))?;
+        if crc32c(&bytes[start..]) != crc {
+            return Err(damaged(&self.path, "its checksum is wrong"));
+        }
+        Ok(true)
+    }
+}
+
+/// Verifies a backup file's SHA-256, and remembers that for [`CheckedFile`].
+pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
+    let crcs = verified_crcs(partition, file)?;
     file.verified_crcs.get_or_init(|| crcs);
     Ok(())
 }
 
-fn check_hash(path: &Path, file: &RecordFile, hash: Context) -> Result<()> {
-    if hex(hash) == file.sha256 { Ok(()) } else { Err(damaged(path, "its checksum is wrong")) }
+/// Verifies a backup file's length and SHA-256, and returns the CRC of each block.
+fn verified_crcs(partition: &Path, file: &RecordFile) -> Result<Vec<u32>> {
+    check_length(partition, file)?;
+    let path = file_path(partition, file);
+    let reader = File::open(&path).map_err(Error::of_file(&path))?;
+
+    let mut block = Vec::new();
+    let mut hash = Context::new(&SHA256);
+    let mut crcs = Vec::new();
+    while read_block(&reader, &mut block).map_err(Error::of_file(&path))? > 0 {
+        hash.update(block.as_slice());
+        crcs.push(crc32c(&block));
+        block.clear();
+    }
+    if hex(hash) == file.sha256 { Ok(crcs) } else { Err(damaged(&path, "its checksum is wrong")) }
+}
+
+fn read_block(file: &File, bytes: &mut Vec<u8>) -> io::Result<usize> {
+    bytes.reserve(BLOCK_BYTES);
+    file.take(BLOCK_BYTES as u64).read_to_end(bytes)
 }
 
 /// Creates a directory and its parents, durably.
@@ -333,6 +352,13 @@ mod tests {
 
     use super::*;
     use crate::backup::manifest::Partition;
+
+    fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
+        let mut file = CheckedFile::open(partition, file)?;
+        let mut bytes = Vec::new();
+        while file.read_block(&mut bytes)? {}
+        Ok(bytes)
+    }
 
     #[test]
     fn a_manifest_whose_numbers_would_overflow_is_refused() {
@@ -376,7 +402,13 @@ mod tests {
 
             let unverified = RecordFile { verified_crcs: Default::default(), ..file.clone() };
             assert!(check_file(&partition, &unverified).is_err(), "byte {position}");
-            assert!(read_checked(&partition, &unverified).is_err(), "byte {position}");
+            assert!(CheckedFile::open(&partition, &unverified).is_err(), "byte {position}");
         }
+
+        fs::write(&path, &bytes).expect("the directory is writable");
+        let mut open = CheckedFile::open(&partition, &file).expect("the file is intact");
+        fs::write(&path, &bytes[..BLOCK_BYTES]).expect("the directory is writable");
+        assert!(open.read_block(&mut Vec::new()).is_ok_and(|has_read| has_read));
+        assert!(open.read_block(&mut Vec::new()).is_err(), "it was truncated while it was read");
     }
 }

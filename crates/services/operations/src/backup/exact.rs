@@ -3,18 +3,21 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use futures_util::future::join;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::config::{ClientConfig, Properties};
 use headwater_client::{Admin, Runtime, Uuid};
-use headwater_records::copy::CopyBuffer;
+use headwater_records::copy::Chunk;
 
+use super::chunk_reader::{ChunkReader, Portion};
 use super::commit_metadata::portable;
 use super::directory::BackupDirectory;
-use super::manifest::{Partition, RecordFile, Topic};
+use super::manifest::{Partition, Topic};
 use super::periods::Periods;
-use super::records::{RecordReader, for_each_record};
+use super::records::for_each_record;
 use super::replay::{Replayed, foreign_records};
 use super::settings::segment_period_ms;
 use super::upload_backlog::Append;
@@ -25,13 +28,15 @@ use crate::exact::digest::{Digest, checksum};
 use crate::exact::{self, PartitionLog};
 use crate::inventory::partition;
 
-/// The number of partitions restored concurrently. Each holds one backup file in memory.
-const PARTITIONS_AT_ONCE: usize = 4;
-const APPEND_BYTES: usize = 1024 * 1024;
+/// The number of partitions restored concurrently. Each has one append in flight, and prepares the
+/// next one meanwhile.
+const PARTITIONS_AT_ONCE: usize = 8;
+const READER_THREADS: usize = 4;
 
 pub(super) struct ExactRestore<'a> {
     pub runtime: &'a Runtime,
     pub admin: &'a Admin,
+    pub client: &'a Properties,
     pub directory: &'a BackupDirectory,
     /// The ids of the restored topics, by their ids in the backup.
     pub new_ids: &'a BTreeMap<&'a str, Uuid>,
@@ -64,43 +69,42 @@ impl ExactRestore<'_> {
             }
         };
 
-        // Read and hash backup files on a thread pool, so that appends to other partitions continue
-        // meanwhile.
-        let readers = self.runtime.io_pool("restore", PARTITIONS_AT_ONCE, PARTITIONS_AT_ONCE);
+        let readers = self.runtime.io_pool("restore", READER_THREADS, PARTITIONS_AT_ONCE);
         let readers =
             readers.map_err(|error| Error::Refused(format!("Cannot start a thread: {error}")))?;
-        let open = async |directory: PathBuf, file: RecordFile| {
-            readers.run(move || RecordReader::open(&directory, &file)).await
+        let read = async |mut reader: ChunkReader| {
+            let (portion, reader) = readers.run(move || (reader.read(), reader)).await;
+            let portion: Portion = portion?;
+            advance(portion.records);
+            Ok((portion, reader))
         };
 
+        let writers = self.writers().await?;
         let partitions = topics
             .iter()
             .flat_map(|topic| (0..topic.partitions.len()).map(move |index| (*topic, index)));
-        let fills = stream::iter(partitions).map(async |(topic, index)| {
+        let jobs = stream::iter(partitions.zip(writers.iter().cycle()));
+        let fills = jobs.map(async |((topic, index), admin): ((&Topic, usize), &Admin)| {
             let name = partition(&topic.name, index as i32);
             let topic_id = self.new_ids[topic.id.as_str()];
-            let log =
-                PartitionLog { runtime: self.runtime, admin: self.admin, name: &name, topic_id };
-            let directory = self.directory.of_partition(&topic.id, index)?;
-            let periods = Periods::new(segment_period_ms(topic), self.runtime.wall_clock_ms());
-            let append = async |buffer: &mut CopyBuffer| {
-                for chunk in buffer.take().into_iter().flat_map(|chunk| periods.split(chunk)) {
+            let log = PartitionLog { runtime: self.runtime, admin, name: &name, topic_id };
+            let append = async |chunks: Vec<Chunk>| {
+                for chunk in chunks {
                     let append = Append::of(&chunk, self.runtime.wall_clock_ms());
                     log.append_chunk(chunk).await?;
                     uploads.appended(&name, append, &say_once).await?;
                 }
                 Ok(())
             };
-            let open = async |file| Ok(open(directory.clone(), file).await?.with_periods(periods));
 
-            let stored = &topic.partitions[index];
-            match self.fill(log, &directory, stored, &open, &append, &advance).await {
+            match self.fill(log, topic, index, &read, &append).await {
                 Err(Error::Client(error)) => Err(Error::about(&name, &error)),
                 offsets => Ok((name, offsets?)),
             }
         });
-        let extents: BTreeMap<_, _> =
-            fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await?;
+        let extents = fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await;
+        writers.iter().for_each(Admin::close);
+        let extents: BTreeMap<_, _> = extents?;
 
         let mut replayed = Replayed { records: records.get(), ..Replayed::default() };
         for topic in topics {
@@ -124,48 +128,50 @@ impl ExactRestore<'_> {
         Ok(replayed)
     }
 
+    /// Creates the clients for the appends. A broker validates the batches of one connection on one
+    /// core, so there is about one connection for each concurrent partition.
+    async fn writers(&self) -> Result<Vec<Admin>> {
+        let brokers = self.admin.describe_cluster(false).await?.brokers.len();
+        // The first client has logged the warnings.
+        let (config, _) = ClientConfig::from_properties(self.client)?;
+
+        let count = PARTITIONS_AT_ONCE.div_ceil(brokers.max(1));
+        Ok((0..count).map(|_| Admin::new(self.runtime, config.clone())).collect())
+    }
+
     /// Appends the backed-up records that the restored partition lacks, and returns its log start
     /// and end offsets.
     async fn fill(
         &self,
         log: PartitionLog<'_>,
-        directory: &Path,
-        stored: &Partition,
-        open: &impl AsyncFn(RecordFile) -> Result<RecordReader>,
-        append: &impl AsyncFn(&mut CopyBuffer) -> Result<()>,
-        advance: &dyn Fn(u64),
+        topic: &Topic,
+        index: usize,
+        read: &impl AsyncFn(ChunkReader) -> Result<(Portion, ChunkReader)>,
+        append: &impl AsyncFn(Vec<Chunk>) -> Result<()>,
     ) -> Result<Range<i64>> {
+        let stored = &topic.partitions[index];
+        let directory = self.directory.of_partition(&topic.id, index)?;
         let present = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
         if present > 0 {
-            check_present(log, directory, stored, present).await?;
+            check_present(log, &directory, stored, present).await?;
         }
 
-        let start = stored.first_offset();
-        let mut end = stored.next_offset.unwrap_or(start).max(start);
-        let mut buffer = CopyBuffer::starting_at(present);
-        buffer.skip_to(start);
-
-        'files: for file in stored.all_files() {
-            let mut reader = open(file.clone()).await?;
-            while let Some(copied) = reader.copy_batch(&mut buffer, self.until_ms)? {
-                advance(copied.records);
-                if copied.is_last {
-                    end = copied.end_offset;
-                    break 'files;
-                }
-                end = end.max(copied.end_offset);
-                if buffer.size() >= APPEND_BYTES {
-                    append(&mut buffer).await?;
-                }
+        let periods = Periods::new(segment_period_ms(topic), self.runtime.wall_clock_ms());
+        let reader = ChunkReader::new(directory, stored, present, self.until_ms, periods);
+        let (mut portion, mut reader) = read(reader).await?;
+        let end = loop {
+            if let Some(end) = portion.end_offset {
+                break end;
             }
-        }
-
+            let (next, appended) = join(read(reader), append(portion.chunks)).await;
+            (portion, reader) = appended.and(next)?;
+        };
         if present > end {
             return Err(foreign_records(log.name));
         }
+        append(portion.chunks).await?;
 
-        buffer.skip_to(end);
-        append(&mut buffer).await?;
+        let start = stored.first_offset();
         if start > 0 {
             log.start_at(start).await?;
         }

@@ -10,6 +10,8 @@
 //! A backup's data files never change once a manifest lists them, so an interrupted run leaves the
 //! previous backup intact.
 
+mod batch_reader;
+mod chunk_reader;
 pub(crate) mod cluster_state;
 pub(crate) mod commit_metadata;
 mod commit_pause;

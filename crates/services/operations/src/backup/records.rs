@@ -4,22 +4,19 @@
 //! producer information. All other batches are *packed*: merged into large zstd batches without a
 //! leader epoch.
 
-use std::collections::BTreeMap;
 use std::io::{BufWriter, Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use headwater_base::LeaderEpoch;
-use headwater_key_marks::KeyHash;
-use headwater_records::copy::{
-    CopyBuffer, MAX_DECOMPRESSED_BYTES, rebuild, write_without_producer,
-};
+use headwater_records::copy::{CopyBuffer, write_without_producer};
 use headwater_records::{
-    BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, RecordsError,
-    Scratch, TimestampType, batches,
+    BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, TimestampType,
+    batches,
 };
 
-use super::directory::{BackupDirectory, create_directories, damaged, file_path, read_checked};
+use super::batch_reader::{BatchReader, Decoder};
+use super::directory::{BackupDirectory, create_directories, damaged, file_path};
 use super::hashed_file::{HashedFile, WRITE_BYTES};
 use super::manifest::RecordFile;
 use super::periods::Periods;
@@ -32,8 +29,7 @@ const PACKING: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
 /// The batch size for restoring records that the backup merged into large batches. It is a
 /// producer's default batch size.
 const UNPACKED_BYTES: usize = 16 * 1024;
-/// The size limit of a backup file. A restore reads each file whole, and an interrupted backup
-/// repeats at most one file per partition.
+/// The size limit of a backup file. An interrupted backup repeats at most one file per partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Packs records into batches, preserving their original offsets.
@@ -77,21 +73,6 @@ impl Batcher {
 
     fn end(&mut self) -> Vec<u8> {
         self.open.take().map(|(_, batch)| batch.build()).unwrap_or_default()
-    }
-}
-
-#[derive(Default)]
-struct Decoder {
-    scratch: Scratch,
-    decompressed: Vec<u8>,
-}
-
-impl Decoder {
-    fn records<'a>(
-        &'a mut self,
-        batch: &BatchView<'a>,
-    ) -> std::result::Result<Vec<Record<'a>>, RecordsError> {
-        batch.records(&mut self.scratch, &mut self.decompressed, MAX_DECOMPRESSED_BYTES)?.collect()
     }
 }
 
@@ -193,9 +174,7 @@ impl OpenFile {
 
 /// Reads the record batches of a backup file whose checksum has been verified.
 pub(super) struct RecordReader {
-    path: PathBuf,
-    bytes: Vec<u8>,
-    position: usize,
+    batches: BatchReader,
     end_offset: i64,
     /// The compression codec for restoring records that the backup had merged into larger batches.
     unpacked_codec: Codec,
@@ -216,14 +195,8 @@ pub(super) struct CopiedBatch {
 
 impl RecordReader {
     pub(super) fn open(directory: &Path, file: &RecordFile) -> Result<Self> {
-        let (path, mut bytes) = (file_path(directory, file), read_checked(directory, file)?);
-        if let Some(ends) = &file.erased_before {
-            bytes = without_erased(&path, &bytes, ends)?;
-        }
         Ok(Self {
-            path,
-            bytes,
-            position: 0,
+            batches: BatchReader::open(directory, file)?,
             end_offset: file.end_offset.unwrap_or(i64::MAX),
             unpacked_codec: if file.keeps_codecs { Codec::None } else { Codec::Lz4 },
             periods: Periods::default(),
@@ -236,11 +209,13 @@ impl RecordReader {
     }
 
     pub(super) fn next_batch(&mut self) -> Result<Option<Vec<Record<'_>>>> {
-        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else {
+        if !self.batches.advance(&mut self.decoder)? {
             return Ok(None);
-        };
+        }
+
+        let batch = self.batches.current();
         let mut records =
-            self.decoder.records(&batch).map_err(|error| damaged(&self.path, error))?;
+            self.decoder.records(&batch).map_err(|error| damaged(self.batches.path(), error))?;
         records.retain(|record| record.offset.0 < self.end_offset);
         Ok(Some(records))
     }
@@ -252,11 +227,12 @@ impl RecordReader {
         buffer: &mut CopyBuffer,
         until_ms: i64,
     ) -> Result<Option<CopiedBatch>> {
-        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else {
+        if !self.batches.advance(&mut self.decoder)? {
             return Ok(None);
-        };
+        }
 
-        let invalid = |error| damaged(&self.path, error);
+        let batch = self.batches.current();
+        let invalid = |error| damaged(self.batches.path(), error);
         let is_packed =
             batch.codec() == Some(PACKING.codec) && batch.leader_epoch == LeaderEpoch::NONE;
         let end_offset = batch.next_offset().0;
@@ -306,36 +282,6 @@ impl RecordReader {
             is_last: later.is_some(),
         }))
     }
-}
-
-/// A file's batches without the records that each of these keys has before its offset.
-fn without_erased(path: &Path, bytes: &[u8], ends: &BTreeMap<KeyHash, i64>) -> Result<Vec<u8>> {
-    let stays = |record: &Record<'_>| {
-        let end = record.key.and_then(|key| ends.get(&KeyHash::of(key)));
-        end.is_none_or(|end| record.offset.0 >= *end)
-    };
-
-    let (mut kept, mut position, mut decoder) = (Vec::new(), 0, Decoder::default());
-    while let Some(batch) = advance(path, bytes, &mut position)? {
-        let invalid = |error| damaged(path, error);
-        if decoder.records(&batch).map_err(invalid)?.iter().all(stays) {
-            kept.extend_from_slice(batch.bytes());
-        } else {
-            kept.append(&mut rebuild(&batch, &stays).map_err(invalid)?);
-        }
-    }
-    Ok(kept)
-}
-
-fn advance<'a>(
-    path: &Path,
-    bytes: &'a [u8],
-    position: &mut usize,
-) -> Result<Option<BatchView<'a>>> {
-    let batch =
-        batches(&bytes[*position..]).next().transpose().map_err(|error| damaged(path, error))?;
-    *position += batch.map_or(0, |batch| batch.size());
-    Ok(batch)
 }
 
 pub(super) fn for_each_record(

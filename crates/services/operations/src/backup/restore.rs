@@ -299,7 +299,7 @@ impl<'a> Restore<'a> {
         omissions: &mut Vec<String>,
         observer: &mut dyn Observer,
     ) -> Result<Replayed> {
-        let Self { runtime, admin, directory, .. } = self;
+        let Self { runtime, client, admin, directory, .. } = self;
         let topics = &selection.topics;
         let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
         let new_ids = self.new_ids(topics).await?;
@@ -309,12 +309,11 @@ impl<'a> Restore<'a> {
         // record keys contain topic ids that must be replaced with the new ones.
         let (copies, renumbered): (Vec<_>, _) =
             selection.unfinished().partition(|it| is_exact && it.name != LEDGER_TOPIC);
-        let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
-            .run(&copies, observer)
-            .await?;
+        let exact = ExactRestore { runtime, admin, client, directory, new_ids: &new_ids, until_ms };
+        let mut replayed = exact.run(&copies, observer).await?;
 
         let references = References::new(directory, topics, targets, new_ids, until_ms, is_exact);
-        let mut replayer = Replayer::new(runtime, self.client, directory, references, until_ms)?;
+        let mut replayer = Replayer::new(runtime, client, directory, references, until_ms)?;
         replayer.replay(&renumbered, targets, &mut replayed, observer).await?;
 
         let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
