@@ -43,7 +43,47 @@ impl Random {
             half = self.next() >> 1;
         }
     }
+
+    /// The letter of `below(26)`, with one multiplication instead of a division.
+    #[inline]
+    fn letter(&mut self) -> u8 {
+        /// The start of the last, incomplete range.
+        const REJECTED: u32 = (1 << 31) / 26 * 26;
+        loop {
+            let half = self.next() >> 1;
+            if half < REJECTED {
+                return LETTERS[fraction_of_26(half)];
+            }
+        }
+    }
+
+    fn fill_with_letters(&mut self, out: &mut [u8]) {
+        // A copy stays in a register, and the loop over a chunk is unrolled.
+        let mut random = Self(self.0);
+        let (chunks, rest) = out.as_chunks_mut::<4>();
+        for chunk in chunks {
+            chunk.fill_with(|| random.letter());
+        }
+        rest.fill_with(|| random.letter());
+        *self = random;
+    }
 }
+
+/// The first eight bits of the fractional part of `number / 26`, which identify the remainder.
+const fn fraction_of_26(number: u32) -> usize {
+    ((number as u64).wrapping_mul(u64::MAX / 26 + 1) >> 56) as usize
+}
+
+/// The letter for each result of [`fraction_of_26`].
+static LETTERS: [u8; 256] = {
+    let mut letters = [0; 256];
+    let mut rest = 0;
+    while rest < 26 {
+        letters[fraction_of_26(rest)] = b'A' + rest as u8;
+        rest += 1;
+    }
+    letters
+};
 
 impl Payload {
     /// Appends the payload of the record `number`.
@@ -52,7 +92,7 @@ impl Payload {
             Self::Random(size) => {
                 let start = out.len();
                 out.resize(start + size, 0);
-                out[start..].fill_with(|| b'A' + random.below(26) as u8);
+                random.fill_with_letters(&mut out[start..]);
             }
             Self::OneOf(payloads) => {
                 let count = u32::try_from(payloads.len()).unwrap_or(u32::MAX);
@@ -108,7 +148,16 @@ mod tests {
         let mut draws = Random::new(seed);
         assert_eq!(draws.next(), u32::MAX);
 
-        assert_eq!(Random::new(seed).below(26), (draws.next() >> 1) % 26);
+        let rest = (draws.next() >> 1) % 26;
+        assert_eq!(Random::new(seed).below(26), rest);
+        assert_eq!(Random::new(seed).letter(), b'A' + rest as u8);
+    }
+
+    #[test]
+    fn the_fraction_identifies_the_remainder_of_small_and_large_draws() {
+        for half in (0..1000).chain((1 << 31) - 1000..1 << 31) {
+            assert_eq!(LETTERS[fraction_of_26(half)], b'A' + (half % 26) as u8, "{half}");
+        }
     }
 
     #[test]
