@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use crate::Result;
 use crate::cursor::Cursors;
 use crate::derived::Part;
 use crate::gaps::Progress;
@@ -14,10 +15,11 @@ use crate::manifest::{self, FORMAT, Manifest};
 use crate::run::{Changes, Run, RunWriter};
 use crate::snapshot::Version;
 use crate::space::{DataFile, Home, Space};
-use crate::{Error, Result};
 
 /// The size of one copy's runs in memory at which they are written to disk.
 const MAX_MEMORY_BYTES: u64 = 8 << 20;
+/// During a build, this many runs of one size become one.
+const BUILD_FAN_IN: u64 = 12;
 /// How often all runs are merged, which removes replaced and deleted rows from the disk.
 const PURGE_INTERVAL_MS: i64 = 3_600_000;
 
@@ -32,16 +34,24 @@ pub struct TableCopy {
     keep_from: i64,
     /// Whether the only run on disk is known to have no version that a merge would remove.
     is_purged: bool,
+    /// Whether the copy has no readers yet, and so needs few merges.
+    is_building: bool,
+    /// During a build, the last run on disk. It grows while the keys arrive in their order, and has
+    /// the records up to this progress.
+    growing: Option<(RunWriter, Progress)>,
 }
 
 /// The first of some runs from which on they should become one. A run is merged once the later
 /// ones have three times its size, and the oldest once they have its size, which bounds the share
-/// of replaced versions.
-fn first_to_merge(parts: &[Arc<Part>]) -> Option<usize> {
+/// of replaced versions. A build waits for more runs.
+fn first_to_merge(parts: &[Arc<Part>], is_building: bool) -> Option<usize> {
     let mut later: u64 = parts.iter().map(|part| part.run.byte_size()).sum();
     parts.iter().enumerate().position(|(index, part)| {
+        let factor = if index == 0 { 1 } else { 3 };
+        let has_many = !is_building || (parts.len() - index) as u64 >= BUILD_FAN_IN;
         later -= part.run.byte_size();
-        later >= part.run.byte_size() * if index == 0 { 1 } else { 3 }
+        has_many
+            && later >= part.run.byte_size() * if is_building { BUILD_FAN_IN / 2 } else { factor }
     })
 }
 
@@ -90,8 +100,29 @@ impl TableCopy {
         }
 
         let (progress, in_memory) = (manifest.progress.clone(), Vec::new());
-        let (keep_from, is_purged) = (0, false);
-        Ok(TableCopy { home, on_disk, in_memory, progress, manifest, keep_from, is_purged })
+        let (keep_from, is_purged, is_building, growing) = Default::default();
+        Ok(TableCopy {
+            home,
+            on_disk,
+            in_memory,
+            progress,
+            manifest,
+            keep_from,
+            is_purged,
+            is_building,
+            growing,
+        })
+    }
+
+    /// Makes appends cheaper. No version may be taken before [`TableCopy::end_build`].
+    pub fn begin_build(&mut self) {
+        self.is_building = true;
+    }
+
+    pub fn end_build(&mut self) -> Result<()> {
+        self.flush()?;
+        self.is_building = false;
+        Ok(())
     }
 
     /// Deletes the copy in `directory`. Its readers keep their snapshots.
@@ -103,12 +134,14 @@ impl TableCopy {
     }
 
     pub fn version(&self) -> Version {
+        assert!(!self.is_building, "a build has no versions");
         let parts = self.on_disk.iter().chain(&self.in_memory).cloned().collect();
         Version { parts, progress: Arc::new(self.progress.clone()), home: Arc::clone(&self.home) }
     }
 
     /// Passes the key and the record of each row of the latest state to `visit`.
-    pub fn for_each_row(&self, mut visit: impl FnMut(&[u8], &[u8])) -> Result<()> {
+    pub fn for_each_row(&mut self, mut visit: impl FnMut(&[u8], &[u8])) -> Result<()> {
+        self.end_growing_run()?;
         let runs = self.on_disk.iter().chain(&self.in_memory).map(|part| &part.run);
         let (mut versions, mut last_key) = (Cursors::seek(runs, &[], false)?, None::<Vec<u8>>);
         while let Some(cursor) = versions.current() {
@@ -153,7 +186,7 @@ impl TableCopy {
     /// Adds the records of a fetch that has ended at `position`, and has reported `stable_end` as
     /// the last stable offset.
     pub fn append(&mut self, changes: Changes, position: i64, stable_end: i64) -> Result<()> {
-        self.progress.advance(&changes.offsets, position, stable_end);
+        self.progress.advance(&changes, position, stable_end);
         if changes.is_empty() {
             return Ok(());
         }
@@ -164,33 +197,63 @@ impl TableCopy {
         let is_short = memory_bytes.load(Ordering::Relaxed) > limits.max_memory_bytes;
         // A copy with little in memory would only write many small files.
         if own >= MAX_MEMORY_BYTES || is_short && own >= limits.max_memory_bytes / 256 {
-            return self.flush();
+            return if self.is_building { self.grow_run() } else { self.flush() };
         }
 
-        if let Some(first) = first_to_merge(&self.in_memory) {
-            let merged = self.merge_memory(first, None)?;
-            self.in_memory.push(merged);
+        if let Some(first) = first_to_merge(&self.in_memory, self.is_building) {
+            self.merge_memory(first)?;
         }
         Ok(())
     }
 
-    /// Removes the runs in memory from `first` on, and returns them as one.
-    fn merge_memory(&mut self, first: usize, file: Option<DataFile>) -> Result<Arc<Part>> {
-        let is_oldest = first == 0 && self.on_disk.is_empty();
-        let merged = self.merge_of(&self.in_memory[first..], is_oldest).write(file)?;
+    /// Makes one run of those in memory from `first` on.
+    fn merge_memory(&mut self, first: usize) -> Result<()> {
+        let is_oldest = first == 0 && self.on_disk.is_empty() && self.growing.is_none();
+        let merged = self.merge_of(&self.in_memory[first..], is_oldest).write(None)?;
 
         self.in_memory.truncate(first);
+        self.in_memory.push(merged.part);
         self.progress.kept_from = self.progress.kept_from.max(merged.kept_from);
-        Ok(merged.part)
+        Ok(())
+    }
+
+    /// Moves the runs in memory to the end of the growing run, or to a new one.
+    fn grow_run(&mut self) -> Result<()> {
+        let runs = self.in_memory.iter().filter(|part| part.run.block_count() > 0);
+        let first_key = runs.map(|part| part.run.first_key(0)).min();
+        if self.growing.as_ref().is_some_and(|(writer, _)| writer.last_key() >= first_key) {
+            self.end_growing_run()?;
+        }
+
+        let is_oldest = self.on_disk.is_empty();
+        let mut writer = match self.growing.take() {
+            Some((writer, _)) => writer,
+            None => RunWriter::new(&self.home, Some(DataFile::create(&self.home)?)),
+        };
+        let (kept_from, _) = self.merge_of(&self.in_memory, is_oldest).write_to(&mut writer)?;
+
+        self.in_memory.clear();
+        self.progress.kept_from = self.progress.kept_from.max(kept_from);
+        self.growing = Some((writer, self.progress.clone()));
+        Ok(())
+    }
+
+    fn end_growing_run(&mut self) -> Result<()> {
+        let Some((writer, progress)) = self.growing.take() else { return Ok(()) };
+        self.on_disk.push(Part::new(writer.finish()?));
+        (self.manifest.progress, self.is_purged) = (progress, false);
+        if self.is_building { self.write_manifest() } else { Ok(()) }
     }
 
     /// Writes the runs in memory to disk, so that the copy continues from here after a restart.
     pub fn flush(&mut self) -> Result<()> {
         if !self.in_memory.is_empty() {
-            let merged = self.merge_memory(0, Some(DataFile::create(&self.home)?))?;
-            self.on_disk.push(merged);
-            self.is_purged = false;
+            let replaced = self.in_memory.clone();
+            self.grow_run()?;
+            self.end_growing_run()?;
+            self.on_disk.last().expect("a run has been added").build_indexes_of(&replaced)?;
         }
+        self.end_growing_run()?;
         self.manifest.progress = self.progress.clone();
         self.write_manifest()
     }
@@ -214,7 +277,7 @@ impl TableCopy {
     pub fn next_merge(&self, now_ms: i64) -> Option<Merge> {
         let is_purge_due = now_ms - self.manifest.purged_at_ms >= PURGE_INTERVAL_MS;
         let purge = (is_purge_due && !self.is_purged && !self.on_disk.is_empty()).then_some(0);
-        let first = purge.or_else(|| first_to_merge(&self.on_disk))?;
+        let first = purge.or_else(|| first_to_merge(&self.on_disk, self.is_building))?;
         Some(self.merge_of(&self.on_disk[first..], first == 0))
     }
 
@@ -261,9 +324,8 @@ impl Merge {
         self.write(Some(file))
     }
 
-    fn write(self, file: Option<DataFile>) -> Result<Merged> {
-        let is_on_disk = file.is_some();
-        let mut writer = RunWriter::new(&self.home, file);
+    /// Returns the end of the earliest state that remains whole, and whether old versions remain.
+    fn write_to(&self, writer: &mut RunWriter) -> Result<(i64, bool)> {
         let mut versions = Cursors::seek(self.parts.iter().map(|part| &part.run), &[], false)?;
         let (mut kept_from, mut has_old_versions) = (0, false);
         // The key and the offset of the previous version, which is newer if it has the same key.
@@ -285,14 +347,18 @@ impl Merge {
             last_offset = Some(entry.offset);
             versions.step()?;
         }
+        Ok((kept_from, has_old_versions))
+    }
 
-        // Otherwise the next reader of an index would wait for it.
+    fn write(self, file: Option<DataFile>) -> Result<Merged> {
+        let is_on_disk = file.is_some();
+        let mut writer = RunWriter::new(&self.home, file);
+        writer.reserve(self.parts.iter().map(|part| part.run.byte_size() as usize).sum());
+        let (kept_from, has_old_versions) = self.write_to(&mut writer)?;
+
         let part = Part::new(writer.finish()?);
-        for index in self.parts.iter().filter(|_| is_on_disk).flat_map(|part| part.indexes()) {
-            match part.index(&index) {
-                Ok(_) | Err(Error::IndexKey(_)) => {}
-                Err(error) => return Err(error),
-            }
+        if is_on_disk {
+            part.build_indexes_of(&self.parts)?;
         }
         Ok(Merged { part, replaced: self.parts, kept_from, has_old_versions })
     }

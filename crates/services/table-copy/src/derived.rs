@@ -55,8 +55,19 @@ impl Part {
         Arc::new(Part { run: run.into(), indexes: Mutex::default(), columns: Mutex::default() })
     }
 
-    pub fn indexes(&self) -> Vec<Index> {
+    fn indexes(&self) -> Vec<Index> {
         lock(&self.indexes).iter().map(|(index, _)| index.clone()).collect()
+    }
+
+    /// Builds the indexes of the runs that this one replaces, so that no reader waits for them.
+    pub fn build_indexes_of(&self, replaced: &[Arc<Part>]) -> Result<()> {
+        for index in replaced.iter().flat_map(|part| part.indexes()) {
+            match self.index(&index) {
+                Ok(_) | Err(Error::IndexKey(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
     }
 
     pub fn retain_indexes(&self, is_wanted: impl Fn(u64) -> bool) {
@@ -129,13 +140,18 @@ impl Part {
     }
 
     /// Columns only save time, so they take none of the last quarter of the space.
+    pub fn has_room_for(&self, ids: &[ColumnId]) -> bool {
+        let (space, chunks) = (&self.run.home.space, &lock(&self.columns).chunks);
+        self.keeps_columns()
+            && space.disk_bytes() <= space.limits.max_disk_bytes / 4 * 3
+            && chunks.len() + ids.iter().filter(|id| !chunks.contains_key(id)).count()
+                <= MAX_COLUMNS
+    }
+
     pub fn keep_column(&self, id: ColumnId, segment: usize, chunk: &[u8]) -> Result<()> {
-        let space = &self.run.home.space;
+        let has_room = self.has_room_for(&[id]);
         let Columns { file, chunks } = &mut *lock(&self.columns);
-        if !self.keeps_columns()
-            || space.disk_bytes() > space.limits.max_disk_bytes / 4 * 3
-            || chunks.get(&id).map_or(chunks.len() >= MAX_COLUMNS, |it| it[segment].is_some())
-        {
+        if !has_room || chunks.get(&id).is_some_and(|it| it[segment].is_some()) {
             return Ok(());
         }
 

@@ -2,11 +2,15 @@
 //!
 //! An offset without a record may be a version that compaction has removed in favour of a later
 //! one. That one was stable when the gap was fetched. So the states between the gap and the last
-//! record that was stable then may lack the version, and all later ones are exact.
+//! record that was stable then may lack the version, and all later ones are exact. If compaction is
+//! known not to have reached some record, only the states before that record are in doubt.
 
+use std::cmp::Ordering;
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+
+use crate::run::Changes;
 
 /// Older gaps count as if they spoiled all earlier states too.
 const MAX_GAPS: usize = 256;
@@ -46,10 +50,16 @@ impl Progress {
     }
 
     /// Notes the records of a fetch that has ended at `position`.
-    pub fn advance(&mut self, offsets: &[i64], position: i64, stable_end: i64) {
+    pub fn advance(&mut self, changes: &Changes, position: i64, stable_end: i64) {
         let before = self.position;
-        for &offset in offsets {
-            self.pass(offset, stable_end);
+        for &offset in &changes.offsets {
+            match changes.uncompacted_from.map(|first| offset.cmp(&first)) {
+                None | Some(Ordering::Less) => self.pass(offset, stable_end),
+                Some(Ordering::Equal) => {
+                    self.gaps.iter_mut().for_each(|gap| gap.end = gap.end.min(self.records_end));
+                }
+                Some(Ordering::Greater) => {}
+            }
             (self.position, self.records_end) = (offset + 1, offset + 1);
         }
         self.pass(position, stable_end);

@@ -10,7 +10,7 @@ use crate::space::checksum;
 
 pub(crate) const NAME: &str = "manifest";
 /// A copy of another format is built again, so any change only needs another number.
-pub(crate) const FORMAT: u32 = 4;
+pub(crate) const FORMAT: u32 = 5;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Manifest {

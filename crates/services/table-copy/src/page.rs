@@ -77,10 +77,10 @@ impl PageBuilder {
         self.bytes.len() + 4 * self.ends.len()
     }
 
-    /// Takes the page's bytes, and begins the next page.
-    pub fn take(&mut self) -> Vec<u8> {
-        let count = self.ends.len() as u32;
-        self.bytes.extend(self.ends.drain(..).chain([count]).flat_map(u32::to_le_bytes));
-        std::mem::take(&mut self.bytes)
+    /// Appends the page to `out`, and begins the next page.
+    pub fn move_to(&mut self, out: &mut Vec<u8>) {
+        self.ends.push(self.ends.len() as u32);
+        out.append(&mut self.bytes);
+        self.ends.drain(..).for_each(|end| out.extend_from_slice(&end.to_le_bytes()));
     }
 }

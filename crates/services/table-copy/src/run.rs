@@ -15,11 +15,13 @@ use bytes::{Buf as _, BufMut as _, Bytes};
 use serde::{Deserialize, Serialize};
 
 use crate::page::{Page, PageBuilder};
-use crate::space::{DataFile, Home, Span};
+use crate::space::{DataFile, Home, Span, checksum};
 use crate::{Error, Result};
 
 /// A lookup reads one block.
-const BLOCK_BYTES: usize = 32 << 10;
+const BLOCK_BYTES: usize = 16 << 10;
+/// Blocks are written to a file once they have this size together.
+const WRITE_BYTES: usize = 256 << 10;
 /// The blocks that begin within this many bytes are a segment. A scan of columns reads one chunk for
 /// each segment and column.
 const SEGMENT_BYTES: u64 = 2 << 20;
@@ -163,8 +165,8 @@ impl Drop for Run {
 
 pub(crate) struct RunWriter {
     home: Arc<Home>,
-    /// Without a file, the run is written to `memory`.
     file: Option<DataFile>,
+    /// The bytes that are not in the file, and so all of them if there is none.
     memory: Vec<u8>,
     directory: PageBuilder,
     /// Of the block that is being written, what its item in the directory will have.
@@ -199,14 +201,22 @@ impl RunWriter {
         }
     }
 
+    /// Avoids that a run in memory is moved while it grows to about this size.
+    pub fn reserve(&mut self, bytes: usize) {
+        self.memory.reserve(if self.file.is_some() { 0 } else { bytes });
+    }
+
+    pub fn last_key(&self) -> Option<&[u8]> {
+        self.keys.last().map(|last| Entry::decode(last).key).or(self.previous_key.as_deref())
+    }
+
     /// Adds a version, which must not sort before the last one.
     pub fn push(&mut self, entry: Entry<'_>, record: &[u8]) -> Result<()> {
         if self.keys.is_empty() {
             entry.key.clone_into(&mut self.first_key);
             (self.versions_before, self.newest_offset) = (self.versions, entry.offset);
         }
-        let last_key = self.keys.last().map(|last| Entry::decode(last).key);
-        let is_older = last_key.or(self.previous_key.as_deref()) == Some(entry.key);
+        let is_older = self.last_key() == Some(entry.key);
         let offset = if is_older || entry.is_deletion { i64::MAX } else { entry.offset };
         self.newest_offset = self.newest_offset.max(offset);
 
@@ -227,8 +237,8 @@ impl RunWriter {
 
         self.previous_key = self.keys.last().map(|last| Entry::decode(last).key.to_vec());
         let mut header = Vec::with_capacity(HEADER_BYTES);
-        for page in [self.keys.take(), self.records.take()] {
-            let span = self.write(&page)?;
+        for page in [&mut self.keys, &mut self.records] {
+            let span = write_page(page, self.file.as_ref(), &mut self.memory);
             header.put_u64(span.position);
             header.put_u32(span.length);
             header.put_u32(span.checksum);
@@ -236,30 +246,42 @@ impl RunWriter {
         header.put_u64(self.versions_before);
         header.put_i64(self.newest_offset);
         self.directory.push(&[&header, &self.first_key]);
-        Ok(())
+        if self.memory.len() >= WRITE_BYTES { self.flush() } else { Ok(()) }
     }
 
-    fn write(&mut self, page: &[u8]) -> Result<Span> {
+    fn flush(&mut self) -> Result<()> {
         if let Some(file) = &self.file {
-            return file.append(page);
+            file.write(&self.memory)?;
+            self.memory.clear();
         }
-        let position = self.memory.len() as u64;
-        self.memory.extend_from_slice(page);
-        Ok(Span { position, length: page.len() as u32, checksum: 0 })
+        Ok(())
     }
 
     pub fn finish(mut self) -> Result<Run> {
         if !self.keys.is_empty() {
             self.end_block()?;
         }
-        let directory = self.directory.take();
-        let summary =
-            Summary { directory: self.write(&directory)?, versions: self.versions, end: self.end };
+        let start = self.memory.len();
+        let span = write_page(&mut self.directory, self.file.as_ref(), &mut self.memory);
+        let directory = Page::new(Bytes::copy_from_slice(&self.memory[start..]));
+        let summary = Summary { directory: span, versions: self.versions, end: self.end };
+        self.flush()?;
 
         self.home.space.memory_bytes.fetch_add(self.memory.len() as u64, Ordering::Relaxed);
         let in_memory = || Storage::Memory(self.memory.into_boxed_slice().into());
         let storage = self.file.map_or_else(in_memory, Storage::File);
-        Ok(Run { storage, directory: Page::new(directory.into()), summary, home: self.home })
+        Ok(Run { storage, directory, summary, home: self.home })
+    }
+}
+
+/// Moves a page to the end of `memory`, which will follow the present bytes of `file`.
+fn write_page(page: &mut PageBuilder, file: Option<&DataFile>, memory: &mut Vec<u8>) -> Span {
+    let start = memory.len();
+    page.move_to(memory);
+    Span {
+        position: file.map_or(0, DataFile::length) + start as u64,
+        length: u32::try_from(memory.len() - start).expect("a page is far smaller than 4 GiB"),
+        checksum: file.map_or(0, |_| checksum(&memory[start..])),
     }
 }
 
@@ -269,6 +291,7 @@ pub struct Changes {
     bytes: Vec<u8>,
     changes: Vec<Change>,
     pub(crate) offsets: Vec<i64>,
+    pub(crate) uncompacted_from: Option<i64>,
 }
 
 struct Change {
@@ -293,6 +316,11 @@ impl Changes {
         self.offsets.push(offset);
     }
 
+    /// Notes that compaction has not reached the record at this offset, nor any later one.
+    pub fn note_uncompacted(&mut self, offset: i64) {
+        self.uncompacted_from.get_or_insert(offset);
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }
@@ -302,6 +330,7 @@ impl Changes {
     }
 
     pub(crate) fn into_run(self, mut writer: RunWriter) -> Result<Run> {
+        writer.reserve(self.byte_size());
         let Changes { bytes, mut changes, .. } = self;
         let entry = |it: &Change| Entry {
             key: &bytes[it.key.clone()],

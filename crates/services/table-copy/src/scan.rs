@@ -143,6 +143,10 @@ impl Segment {
         self.part.keeps_columns()
     }
 
+    pub fn has_room_for(&self, ids: &[ColumnId]) -> bool {
+        self.part.has_room_for(ids)
+    }
+
     /// The chunk that a reader has given to [`Segment::keep_column`].
     pub fn column(&self, id: ColumnId) -> Result<Option<Vec<u8>>> {
         self.part.column(id, self.id.1)

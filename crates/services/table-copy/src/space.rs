@@ -122,7 +122,12 @@ impl DataFile {
 
     pub fn append(&self, bytes: &[u8]) -> Result<Span> {
         let length = u32::try_from(bytes.len()).expect("a page is far smaller than 4 GiB");
-        let added = u64::from(length);
+        Ok(Span { position: self.write(bytes)?, length, checksum: checksum(bytes) })
+    }
+
+    /// Appends bytes, and returns their position.
+    pub fn write(&self, bytes: &[u8]) -> Result<u64> {
+        let added = bytes.len() as u64;
         self.home.space.take(added)?;
 
         let position = self.length.fetch_add(added, Ordering::Relaxed);
@@ -130,7 +135,7 @@ impl DataFile {
             self.home.space.limits.require_free(&self.file, added + CHECK_BYTES)?;
         }
         self.file.write_all_at(bytes, position)?;
-        Ok(Span { position, length, checksum: checksum(bytes) })
+        Ok(position)
     }
 
     pub fn read(&self, span: Span) -> Result<Bytes> {

@@ -316,3 +316,54 @@ fn a_scan_finds_the_older_version_with_which_a_block_begins() {
         assert!(scanned(&snapshot).iter().eq(rows_at(&log, end).values()), "{end}");
     }
 }
+
+#[test]
+fn a_gap_spoils_no_state_after_the_records_that_compaction_can_have_reached() {
+    let directory = TempDir::new("copy");
+    let mut copy = open(&directory, &Space::new(LIMITS));
+    let log = [(0, "a", "1"), (3, "b", "2"), (5, "c", "3"), (7, "a", "4"), (9, "b", "5")];
+    let mut changes = changes(&log.map(|(offset, key, value)| record(offset, key, value)));
+    changes.note_uncompacted(7);
+    copy.append(changes, 11, 11).unwrap();
+
+    let at = |end| copy.version().at(end, |_| false).map(|it| scanned(&it).concat());
+    assert_eq!(at(4), Err(Unreadable::Expired));
+    assert_eq!([6, 8, 10].map(at), [b"123", b"423", b"453"].map(|it| Ok(it.into())));
+}
+
+#[test]
+fn a_build_appends_sorted_keys_to_one_run_and_continues_after_a_restart() {
+    // Each append then goes to the disk.
+    let space = Space::new(Limits { max_memory_bytes: 0, ..LIMITS });
+    for (seed, is_sorted) in seeds(2).flat_map(|seed| [(seed, true), (seed, false)]) {
+        let (directory, mut random) = (TempDir::new("copy"), Random::new(seed));
+        let log = Vec::from_iter((0..3_000).map(|offset| {
+            let key = if is_sorted { offset as usize } else { random.below(900) };
+            let value = if random.one_in(9) { String::new() } else { format!("{offset:200}") };
+            record(offset, &format!("{key:04}"), &value)
+        }));
+
+        let build = |end: usize| {
+            let mut copy = open(&directory, &space);
+            copy.begin_build();
+            copy.keep_from(2_000);
+            for records in log[copy.position() as usize..end].chunks(100) {
+                copy.append(changes(records), records[99].0 + 1, 3_000).unwrap();
+                if let Some(merge) = copy.next_merge(0) {
+                    copy.complete(merge.run().unwrap(), 0).unwrap();
+                }
+            }
+            copy
+        };
+        assert_eq!(build(1_500).position(), 1_500);
+        assert_eq!(open(&directory, &space).position(), if is_sorted { 0 } else { 1_400 });
+        let mut copy = build(3_000);
+        copy.end_build().unwrap();
+
+        assert!(run_files(&directory).len() <= if is_sorted { 1 } else { 20 });
+        for end in [2_000, 2_950, 3_000] {
+            let snapshot = copy.version().at(end, |_| false).unwrap();
+            assert!(scanned(&snapshot).iter().eq(rows_at(&log, end).values()), "seed {seed}");
+        }
+    }
+}
