@@ -32,19 +32,31 @@ impl Builder {
         8 * self.slots.len() + self.heap.len()
     }
 
+    #[inline]
     pub fn push(&mut self, datum: Datum<'_>) {
         let slot = match datum {
             Datum::Null => 0,
             Datum::Number(kind, slot) if kind == self.kind => slot,
             Datum::Bytes(kind, bytes) if kind == self.kind => store(&mut self.heap, bytes),
-            Datum::Number(kind, _) | Datum::Bytes(kind, _) if self.kind == Kind::Null => {
-                self.kind = kind;
-                return self.push(datum);
-            }
-            _ => self.as_decimal(datum).unwrap_or_else(|| self.as_mixed(datum)),
+            _ => self.of_other_kind(datum),
         };
         self.slots.push(slot);
         self.nulls.append(!matches!(datum, Datum::Null));
+    }
+
+    /// The slot of a value that has another kind than the earlier ones.
+    fn of_other_kind(&mut self, datum: Datum<'_>) -> i64 {
+        match datum {
+            Datum::Number(kind, slot) if self.kind == Kind::Null => {
+                self.kind = kind;
+                slot
+            }
+            Datum::Bytes(kind, bytes) if self.kind == Kind::Null => {
+                self.kind = kind;
+                store(&mut self.heap, bytes)
+            }
+            _ => self.as_decimal(datum).unwrap_or_else(|| self.as_mixed(datum)),
+        }
     }
 
     /// Adds the last value again, which must not be NULL, without a copy of its bytes.

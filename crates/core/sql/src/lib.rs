@@ -105,7 +105,7 @@ pub use runtime::{
     ColumnEncoder, CopiedColumns, CopiedIndexKeys, CopiedRows, RowKeys, UsedColumns, copied_record,
     write_copied,
 };
-pub use runtime::{RowInput, RowQuery, RowReader};
+pub use runtime::{FoundRecord, KeyLookup, RowInput, RowQuery, RowReader};
 pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};

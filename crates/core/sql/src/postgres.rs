@@ -19,7 +19,7 @@ pub use crate::error::Condition;
 pub use crate::expr::postgres::interval::{ISO_INTERVALS, iso_text as iso_interval_text};
 pub use crate::expr::postgres::session_zone::{TIME_ZONE, name_of as time_zone_name};
 pub use crate::identifier::SYSTEM_SCHEMAS;
-pub use crate::planner::{Description, GenericPlan};
+pub use crate::planner::{Description, GenericPlan, LookupCondition};
 
 const DAY_MICROS: i64 = DAY_MS * 1_000;
 

@@ -23,6 +23,8 @@ pub(crate) struct ObjectReader {
 struct Member {
     name: Name,
     is_skipped: bool,
+    /// Whether it is read only because its value could make the record invalid.
+    is_unused: bool,
 }
 
 impl ObjectReader {
@@ -33,7 +35,8 @@ impl ObjectReader {
         let members = object.fields.iter().enumerate().map(|(index, field)| {
             let is_skipped = object.skips(index);
             let is_unique = names.insert(field.name.to_ascii_uppercase());
-            let member = Member { name: Name::new(&field.name)?, is_skipped };
+            let is_unused = object.wanted.get(index) == Some(&false);
+            let member = Member { name: Name::new(&field.name)?, is_skipped, is_unused };
             (is_unique && (is_skipped || !field.ty.is_nested())).then_some(member)
         });
         Some(ObjectReader {
@@ -105,18 +108,21 @@ impl ObjectReader {
                 }
                 seen.insert(index);
 
-                row[index].set(match (kind, &object.fields[index].ty) {
-                    (TokenKind::PlainString, Type::String) => {
-                        Value::String(dictionaries.string(index, &raw[1..raw.len() - 1])?)
-                    }
-                    (TokenKind::Integer, Type::BigInt) if raw.len() <= MAX_DIGITS => {
-                        Value::BigInt(integer(raw))
-                    }
-                    (TokenKind::Integer, Type::Integer) if raw.len() <= MAX_DIGITS => {
-                        Value::Integer(integer(raw).try_into().ok()?)
-                    }
-                    _ => convert(kind, raw, object.seed(index))?,
-                });
+                let ty = &object.fields[index].ty;
+                if !(self.members[index].is_unused && always_fits(kind, raw, ty)) {
+                    row[index].set(match (kind, ty) {
+                        (TokenKind::PlainString, Type::String) => {
+                            Value::String(dictionaries.string(index, &raw[1..raw.len() - 1])?)
+                        }
+                        (TokenKind::Integer, Type::BigInt) if raw.len() <= MAX_DIGITS => {
+                            Value::BigInt(integer(raw))
+                        }
+                        (TokenKind::Integer, Type::Integer) if raw.len() <= MAX_DIGITS => {
+                            Value::Integer(integer(raw).try_into().ok()?)
+                        }
+                        _ => convert(kind, raw, object.seed(index))?,
+                    });
+                }
             }
 
             if scanner.consume(b',').is_none() {
@@ -124,6 +130,17 @@ impl ObjectReader {
                 return scanner.peek().is_none().then_some(());
             }
         }
+    }
+}
+
+/// Whether a token's kind and length show that a column of the type `ty` can hold it.
+#[inline(always)]
+fn always_fits(kind: TokenKind, raw: &[u8], ty: &Type) -> bool {
+    match (kind, ty) {
+        (TokenKind::Integer, Type::BigInt) => raw.len() <= MAX_DIGITS,
+        (TokenKind::Integer, Type::Integer) => raw.len() <= i32::MAX.ilog10() as usize,
+        (TokenKind::Fraction, Type::Double) => raw.len() <= EXACT_DIGITS,
+        _ => false,
     }
 }
 
@@ -203,7 +220,11 @@ mod tests {
                 let mut row = vec![Value::Null; fields.len()];
                 if reader.read_into(&object, &bytes, &mut row, dictionaries).is_some() {
                     let text = std::str::from_utf8(&bytes).ok();
-                    let expected = text.and_then(|text| object.read(text).ok());
+                    let mut expected = text.and_then(|text| object.read(text).ok());
+                    for row in expected.iter_mut().chain([&mut row]) {
+                        let unused = row.iter_mut().zip(wanted).filter(|(_, is_used)| !is_used);
+                        unused.for_each(|(value, _)| value.set(Value::Null));
+                    }
                     // Unlike `==`, the text of a row tells 0.0 from -0.0.
                     assert_eq!(
                         format!("{:?}", Some(row)),

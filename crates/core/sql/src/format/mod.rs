@@ -195,6 +195,26 @@ pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<us
     }
 }
 
+/// What becomes of an Avro or Protobuf string that is not UTF-8.
+#[derive(Clone, Copy)]
+pub(crate) enum InvalidText {
+    /// It gets U+FFFD, as in Java. The stored results of persistent queries depend on that.
+    Replace,
+    /// Its record is unreadable.
+    Refuse,
+}
+
+impl InvalidText {
+    #[inline]
+    fn read(self, bytes: &[u8]) -> Outcome {
+        match (self, str::from_utf8(bytes)) {
+            (_, Ok(text)) => Ok(text.into()),
+            (InvalidText::Replace, Err(_)) => Ok(internal::text(bytes)),
+            (InvalidText::Refuse, Err(_)) => Err(ValueError::malformed("A string is not UTF-8.")),
+        }
+    }
+}
+
 /// Converts a scalar value, decoded according to the record's schema, to the SQL type `ty` of its
 /// column.
 fn adapt(value: Value, ty: &Type) -> Outcome {

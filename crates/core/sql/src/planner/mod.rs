@@ -63,7 +63,7 @@ pub(crate) use query::check_scalar;
 pub(crate) use select::KeyPart;
 pub use select::{Input, Select};
 pub use undeclared::{PROCESSING_LOG, processing_log_collection};
-pub use view::{Description, GenericPlan};
+pub use view::{Description, GenericPlan, LookupCondition};
 
 /// Plans the statements of one user.
 #[derive(Clone, Copy)]

@@ -9,6 +9,7 @@ use super::resolutions::Cache;
 use crate::collation::ColumnOrder;
 use crate::collection::Collection;
 use crate::error::{ValueError, ValueErrorKind};
+use crate::format::InvalidText;
 use crate::format::avro::Layout;
 use crate::format::path::element_type;
 use crate::format::resolution::Resolution;
@@ -153,16 +154,16 @@ impl CapturedColumns {
     /// fit because of a migration becomes NULL, and the first such column is returned with the row.
     pub fn read_separately(
         &self,
-        layout: &Layout,
+        (layout, resolution): (&Layout, &Resolution),
         payload: &[u8],
-        resolution: &Resolution,
         retyped: &[usize],
+        invalid_text: InvalidText,
     ) -> Result<(Row, Option<usize>), ValueError> {
         let Type::Struct(fields) = &resolution.record_type else {
             unreachable!("a source does not unwrap its columns");
         };
         let read = |index: usize| {
-            let value = layout.read_field(payload, &fields[index])?;
+            let value = layout.read_field(payload, &fields[index], invalid_text)?;
 
             // The caller applies the corrections, so they are only tried here.
             let mut trial = vec![Value::Null; fields.len()];

@@ -95,10 +95,15 @@ impl MigrationCheck {
 
     fn new_label(&self, key: &[Value], value: &[Value]) -> Option<Value> {
         self.enums.iter().find_map(|(index, name, labels)| {
-            let label = value.iter().chain(key).nth(*index)?.as_str()?;
+            let in_key = index.checked_sub(self.value_columns);
+            let label = in_key.map_or(value.get(*index), |index| key.get(index))?.as_str()?;
             let is_new = labels.iter().all(|known| known != label);
             is_new.then(|| format!("The enum of the column {name} has a new label.").into())
         })
+    }
+
+    pub fn checks_labels_of_key(&self) -> bool {
+        self.enums.iter().any(|(index, ..)| *index >= self.value_columns)
     }
 
     pub fn check(&self, offset: i64, key: &[Value], value: Option<&mut Row>) -> Verdict {

@@ -4,7 +4,7 @@
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use headwater_schema::SchemaId;
 use headwater_topology::{self as topology, FormatError};
@@ -52,6 +52,22 @@ impl<K: Ord, V: Clone, const MAX_ENTRIES: usize> Cache<K, V, MAX_ENTRIES> {
         }
         entries.insert(key, value.clone());
         value
+    }
+}
+
+/// A map of the first few keys, which is read without a lock.
+pub(super) struct FirstEntries<K, V>([OnceLock<(K, V)>; 16]);
+
+impl<K: Copy + Eq, V> FirstEntries<K, V> {
+    pub fn new() -> Self {
+        FirstEntries(Default::default())
+    }
+
+    /// `None` if the map is full.
+    #[inline]
+    pub fn get_or_insert(&self, key: K, value: impl Fn() -> V) -> Option<&V> {
+        let mut entries = self.0.iter().map(|entry| entry.get_or_init(|| (key, value())));
+        entries.find(|(known, _)| *known == key).map(|(_, value)| value)
     }
 }
 

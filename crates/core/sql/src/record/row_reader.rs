@@ -1,5 +1,7 @@
 //! Reads the columns of one key or value, in any format.
 
+mod flat;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -22,8 +24,8 @@ use crate::format::path::{ColumnPath, any_element};
 use crate::format::registry::Model;
 use crate::format::resolution::{Resolution, SchemaNode};
 use crate::format::{
-    Format, FormatSpec, WriterSchema, delimited, derive_schema, kafka, logical, microseconds,
-    subject,
+    Format, FormatSpec, InvalidText, WriterSchema, delimited, derive_schema, kafka, logical,
+    microseconds, subject,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
@@ -58,7 +60,9 @@ pub(crate) struct RowReader {
     pub keeps_end_of_day: bool,
     /// Whether a row whose schema does not fit the columns gets a note, as [`migration`] describes.
     pub notes_migrations: bool,
+    pub invalid_text: InvalidText,
     captured: Option<Box<CapturedColumns>>,
+    flat_schemas: flat::Schemas,
 }
 
 /// The form that the TIME and TIMESTAMP values of a row get.
@@ -108,7 +112,9 @@ impl RowReader {
             is_quiet: false,
             keeps_end_of_day: true,
             notes_migrations: false,
+            invalid_text: InvalidText::Replace,
             captured: None,
+            flat_schemas: flat::Schemas::new(),
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -362,7 +368,7 @@ impl RowReader {
             Format::Json => json_text(bytes).and_then(|text| self.read_json(field.topic, text)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
                 Some((Model::Protobuf(layout, _), id)) => {
-                    layout.read(id, bytes, &self.columns, &self.wanted, 0)
+                    layout.read(id, bytes, &self.columns, &self.wanted, self.invalid_text)
                 }
                 _ => return self.read_framed(field, bytes),
             },
@@ -534,7 +540,9 @@ impl RowReader {
                 }
 
                 let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
-                (self.row_of(layout.read(payload, &resolution.record_type, wanted)?), resolution)
+                let value =
+                    layout.read(payload, &resolution.record_type, wanted, self.invalid_text)?;
+                (self.row_of(value), resolution)
             }
             Model::Protobuf(layout, codec) => {
                 let (codec, payload) = codec.open(&frame).map_err(|error| invalid(&error))?;
@@ -545,11 +553,20 @@ impl RowReader {
                 let message = SchemaNode::Protobuf(layout, id);
                 let resolution = self.resolutions.of_binary(field, frame.id, message)?;
                 match &resolution.record_type {
-                    Type::Struct(columns) if !self.spec.unwrapped => {
-                        (layout.read(id, payload, columns, &self.wanted, 0)?, resolution)
-                    }
+                    Type::Struct(columns) if !self.spec.unwrapped => (
+                        layout.read(id, payload, columns, &self.wanted, self.invalid_text)?,
+                        resolution,
+                    ),
                     // The source was declared with another format, which can unwrap a column.
-                    _ => return Ok(layout.read(id, payload, &self.columns, &self.wanted, 0)?),
+                    _ => {
+                        return Ok(layout.read(
+                            id,
+                            payload,
+                            &self.columns,
+                            &self.wanted,
+                            self.invalid_text,
+                        )?);
+                    }
                 }
             }
             Model::Json(_) => return self.read_json_with_schema(field, bytes),
@@ -573,12 +590,17 @@ impl RowReader {
     ) -> Result<Row, ValueError> {
         let retyped = captured.retyped(id, layout);
         let whole = layout
-            .read(payload, &resolution.record_type, &self.wanted)
+            .read(payload, &resolution.record_type, &self.wanted, self.invalid_text)
             .and_then(|value| self.resolved(self.row_of(value), resolution, part));
         let (mut row, misfit) = if let Ok(row) = whole {
             (row, None)
         } else {
-            let (row, misfit) = captured.read_separately(layout, payload, resolution, &retyped)?;
+            let (row, misfit) = captured.read_separately(
+                (layout, resolution),
+                payload,
+                &retyped,
+                self.invalid_text,
+            )?;
             (self.resolved(row, resolution, part)?, misfit)
         };
 

@@ -11,6 +11,7 @@ use crate::collection::{CollectionKind, KeyWindow};
 use crate::error::Result;
 use crate::format::dictionary::Dictionaries;
 use crate::plan::Pipeline;
+use crate::record::RowReader;
 use crate::timestamp::TimestampReader;
 use crate::value::Row;
 
@@ -63,6 +64,13 @@ impl Decoder {
             builder: RowBuilder::new(pipeline),
             timestamp: TimestampReader::new(source)?,
         })
+    }
+
+    /// The readers of the key and of the value, if a row has just what those return.
+    #[inline]
+    pub fn readers(&self) -> Option<[&RowReader; 2]> {
+        let KeyFormat::Plain(key) = &self.key else { return None };
+        self.timestamp.is_none().then_some([&key.reader, &self.value.reader])
     }
 
     /// The text of a table's STRING key, if the row can be decoded without that key.

@@ -32,7 +32,7 @@ pub use history::{
     ColumnEncoder, CopiedColumns, CopiedIndexKeys, CopiedRows, Decoded, InputDecoder, RowKeys,
     UsedColumns, copied_record, write_copied,
 };
-pub use history::{RowInput, RowQuery, RowReader};
+pub use history::{FoundRecord, KeyLookup, RowInput, RowQuery, RowReader};
 pub use index::{IndexKeys, RangeCutoff};
 pub use push_results::InitialRows;
 pub use sink::{TableStore, WriteLimits};

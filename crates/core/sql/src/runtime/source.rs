@@ -68,6 +68,11 @@ impl TopicFormat {
         value.reader.note_changed_types(table, Part::Value);
     }
 
+    /// Makes a string that is not UTF-8 an error, as it is in JSON.
+    pub fn refuse_invalid_text(formats: &mut [TopicFormat; 2]) {
+        formats.iter_mut().for_each(|it| it.reader.invalid_text = format::InvalidText::Refuse);
+    }
+
     pub fn key(
         spec: &FormatSpec,
         columns: Vec<types::Field>,

@@ -287,3 +287,22 @@ fn the_last_value_of_a_duplicate_json_key_is_read() {
     let error = read_json(r#"{"i":1,"i":true}"#, &ty).expect_err("the last value is invalid");
     assert_eq!(error.kind(), ValueErrorKind::Mismatch);
 }
+
+#[test]
+fn a_select_cannot_read_a_string_that_is_not_utf8() {
+    for format in ["AVRO", "PROTOBUF", "PROTOBUF_NOSR"] {
+        // The first is in the column `t`, and the second in the map `p`.
+        for (text, column) in [(&b"a,\xc3"[..], "t"), (b"k", "p"), (b"x", "p")] {
+            let mut session = filled(format);
+            let mut damaged = session.world.topics["s"].records[0].clone();
+            let bytes = damaged.value.as_mut().expect("a value");
+            let at = bytes.windows(text.len()).rposition(|it| it == text).expect("it is there");
+            bytes[at] = 0xff;
+            session.world.produce("s", damaged).expect("no query");
+
+            let lines = session.run(&format!("SELECT count({column}) FROM s;"));
+            assert_eq!(lines[0], "1", "{format}: {lines:?}");
+            assert!(lines[1].contains("A string is not UTF-8."), "{format}: {lines:?}");
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! The tests of the SQL engine, on topics and a registry in memory.
 
 mod allocations;
+mod copied;
 mod dialects;
 mod fast_paths;
 mod formats;

@@ -1,6 +1,7 @@
 //! The AVRO format: maps Avro schema types to SQL types, and derives Avro schemas from SQL types.
 
 mod fields;
+pub(crate) mod flat;
 mod read;
 mod write;
 

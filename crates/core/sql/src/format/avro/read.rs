@@ -9,13 +9,14 @@ use super::{Layout, Member, Node};
 use crate::error::ValueError;
 use crate::format::logical::{VARIABLE_DECIMAL, from_units, variable_decimal};
 use crate::format::microseconds::AS_STORED;
-use crate::format::{adapt, find_field, from_number, in_field, internal, mismatch};
+use crate::format::{InvalidText, adapt, find_field, from_number, in_field, internal, mismatch};
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
 
-struct Reader<'a> {
+pub(super) struct Reader<'a> {
     layout: &'a Layout,
-    input: avro::Reader<'a>,
+    pub input: avro::Reader<'a>,
+    invalid_text: InvalidText,
     /// Whether the query does not use the current column. It is then only validated, and its
     /// strings are not copied.
     is_unwanted: bool,
@@ -24,13 +25,13 @@ struct Reader<'a> {
 impl Layout {
     /// Decodes an Avro record. A top-level field whose entry in `wanted` is false gets an
     /// unspecified value.
-    pub fn read(&self, bytes: &[u8], ty: &Type, wanted: &[bool]) -> Outcome {
+    pub fn read(&self, bytes: &[u8], ty: &Type, wanted: &[bool], texts: InvalidText) -> Outcome {
         // If the top-level type is `bytes`, use the whole payload, because Confluent's serializers
         // omit the length prefix.
         if let Node::Bytes(own, None) = &self.nodes[self.root] {
             return adapt(from_bytes(bytes, own)?, ty);
         }
-        let mut reader = Reader::new(self, bytes);
+        let mut reader = Reader::new(self, bytes, texts);
         match (&self.nodes[self.root], ty) {
             (Node::Record { members, .. }, Type::Struct(fields)) => {
                 Ok(Value::Struct(reader.record(members, fields, wanted)?.into()))
@@ -40,8 +41,13 @@ impl Layout {
     }
 
     /// Decodes only the field with exactly this name, so that the types of the others do not matter.
-    pub fn read_field(&self, bytes: &[u8], Field { name, ty }: &Field) -> Outcome {
-        let mut reader = Reader::new(self, bytes);
+    pub fn read_field(
+        &self,
+        bytes: &[u8],
+        Field { name, ty }: &Field,
+        texts: InvalidText,
+    ) -> Outcome {
+        let mut reader = Reader::new(self, bytes, texts);
         let record = match &self.nodes[self.root] {
             Node::Union(branches) => reader.input.branch(branches)?.1,
             _ => self.root,
@@ -58,7 +64,7 @@ impl Layout {
 
     /// Decodes one value of the Avro type `id`.
     pub(super) fn read_node(&self, id: usize, bytes: &[u8], ty: &Type) -> Outcome {
-        Reader::new(self, bytes).value(id, Some(ty))
+        Reader::new(self, bytes, InvalidText::Replace).value(id, Some(ty))
     }
 }
 
@@ -71,12 +77,18 @@ fn from_bytes(bytes: &[u8], ty: &Type) -> Outcome {
 }
 
 impl<'a> Reader<'a> {
-    fn new(layout: &'a Layout, bytes: &'a [u8]) -> Reader<'a> {
-        Reader { layout, input: avro::Reader::new(bytes, Strictness::Lenient), is_unwanted: false }
+    pub fn new(layout: &'a Layout, bytes: &'a [u8], invalid_text: InvalidText) -> Reader<'a> {
+        let input = avro::Reader::new(bytes, Strictness::Lenient);
+        Reader { layout, input, invalid_text, is_unwanted: false }
+    }
+
+    fn text(&mut self) -> Outcome {
+        let invalid_text = if self.is_unwanted { InvalidText::Replace } else { self.invalid_text };
+        invalid_text.read(self.input.bytes()?)
     }
 
     /// Reads one Avro value as the SQL type `ty`, or skips it if `ty` is `None`.
-    fn value(&mut self, id: usize, ty: Option<&Type>) -> Outcome {
+    pub fn value(&mut self, id: usize, ty: Option<&Type>) -> Outcome {
         self.input.enter()?;
         let layout = self.layout;
         let value = self.content(&layout.nodes[id], ty);
@@ -100,7 +112,7 @@ impl<'a> Reader<'a> {
             Node::String if ty.is_none_or(|ty| self.is_unwanted && *ty == Type::String) => {
                 input.bytes().map(|_| Value::Null)?
             }
-            Node::String => (*input.string()?).into(),
+            Node::String => self.text()?,
             Node::Bytes(own, Some(size)) => from_bytes(input.fixed(*size)?, own)?,
             Node::Bytes(own, None) => from_bytes(input.bytes()?, own)?,
             Node::Enum(symbols) => input.symbol(symbols)?.as_str().into(),
@@ -147,7 +159,7 @@ impl<'a> Reader<'a> {
                 it.value(*value, None).map(drop)
             })?,
             (Node::Map(value), Some(Type::Map(_, ty))) => self.blocks(|it| {
-                entries.insert(Value::from(&*it.input.string()?), it.value(*value, Some(ty))?);
+                entries.insert(it.text()?, it.value(*value, Some(ty))?);
                 Ok(())
             })?,
             (_, ty) => {

@@ -5,21 +5,39 @@ use std::sync::Arc;
 
 use headwater_schema::binary::protobuf::{Occurrence, Raw, Reader, WireType};
 use headwater_schema::binary::{Strictness, from_zigzag};
-use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
+use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
 
 use super::{Layout, Role};
 use crate::error::ValueError;
 use crate::format::internal::{self, Input};
 use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
-use crate::format::{adapt, find_field, from_number, in_field, mismatch};
+use crate::format::{InvalidText, adapt, find_field, from_number, in_field, mismatch};
 use crate::temporal;
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
+
+struct Decoder<'a> {
+    messages: &'a [(ProtobufMessage, Role)],
+    invalid_text: InvalidText,
+}
 
 impl Layout {
     /// Decodes a Protobuf message into a row. A string field whose entry in `wanted` is false is
     /// left NULL.
     pub fn read(
+        &self,
+        id: usize,
+        bytes: &[u8],
+        fields: &[Field],
+        wanted: &[bool],
+        invalid_text: InvalidText,
+    ) -> Result<Row, ValueError> {
+        Decoder { messages: &self.messages, invalid_text }.read(id, bytes, fields, wanted, 0)
+    }
+}
+
+impl Decoder<'_> {
+    fn read(
         &self,
         id: usize,
         bytes: &[u8],
@@ -212,7 +230,7 @@ impl Layout {
             ProtobufType::Float => f64::from(f32::from_bits(bits as u32)).into(),
             ProtobufType::Double => f64::from_bits(bits).into(),
             ProtobufType::Bool => (bits != 0).into(),
-            ProtobufType::String => internal::text(bytes),
+            ProtobufType::String => self.invalid_text.read(bytes)?,
             ProtobufType::Bytes => bytes.into(),
             ProtobufType::Enum(names) => {
                 match names.iter().find(|(number, _)| *number == bits as i32) {

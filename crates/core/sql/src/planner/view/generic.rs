@@ -17,6 +17,7 @@ use crate::plan::Step;
 use crate::plan::view::Operator;
 use crate::planner::{Planner, Select};
 use crate::types::Type;
+use crate::value::Row;
 
 /// The operators that compare their first operand with each of the others.
 const COMPARISONS: [&str; 10] =
@@ -110,6 +111,19 @@ pub struct GenericPlan {
     variable: BTreeSet<usize>,
 }
 
+/// The condition of a SELECT of one row, with the values of its parameters.
+pub struct LookupCondition(pub(crate) Expr);
+
+impl GenericPlan {
+    fn accepts(&self, parameters: &[Parameter]) -> bool {
+        let fits = |(index, (new, old)): (usize, (&Parameter, &Parameter))| {
+            new == old || new.ty == old.ty && self.variable.contains(&index)
+        };
+        parameters.len() == self.parameters.len()
+            && parameters.iter().zip(&self.parameters).enumerate().all(fits)
+    }
+}
+
 impl Planner<'_> {
     /// Keeps the plan of a statement of [`crate::postgres::parse`], unless it depends on more than the
     /// catalog and the parameters, or is large.
@@ -163,12 +177,7 @@ impl Planner<'_> {
     /// The plan that the statement of `plan` has with these parameters; `None` if it must be planned
     /// again.
     pub fn specialize(&self, plan: &GenericPlan, parameters: &[Parameter]) -> Option<Select> {
-        let fits = |(index, (new, old)): (usize, (&Parameter, &Parameter))| {
-            new == old || new.ty == old.ty && plan.variable.contains(&index)
-        };
-        if parameters.len() != plan.parameters.len()
-            || !parameters.iter().zip(&plan.parameters).enumerate().all(fits)
-        {
+        if !plan.accepts(parameters) {
             return None;
         }
 
@@ -187,5 +196,32 @@ impl Planner<'_> {
 
         select.inputs = self.bounded_inputs(&select, plan.input_count);
         Some(select)
+    }
+
+    /// The key and the condition with these parameters, if `plan` only computes columns of the one row
+    /// that has this key.
+    pub fn lookup(
+        &self,
+        plan: &GenericPlan,
+        parameters: &[Parameter],
+    ) -> Option<(Row, LookupCondition)> {
+        let Select { pipeline, limit, offset, .. } = &plan.select;
+        let [Operator::Read(0), Operator::Filter(_, condition), rest @ ..] =
+            &pipeline.view()?.operators[..]
+        else {
+            return None;
+        };
+        if !rest.iter().all(|operator| matches!(operator, Operator::Project(..)))
+            || *limit == Some(0)
+            || *offset > 0
+            || !plan.accepts(parameters)
+        {
+            return None;
+        }
+
+        let mut condition = condition.clone();
+        substitute(&mut condition, parameters)?;
+        let [key]: [Row; 1] = self.matching_keys(&pipeline.source, &condition)?.try_into().ok()?;
+        Some((key, LookupCondition(condition)))
     }
 }

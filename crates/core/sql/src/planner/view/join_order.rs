@@ -270,7 +270,9 @@ impl Join {
         // The keys also remove the rows of which groups are formed.
         let is_grouped = matches!(&self.sides[1], Relation::Aggregate(it) if !it.keys.is_empty());
         let rows = if is_grouped { right.rows * GROUP_ROWS } else { right.rows };
-        rows >= MIN_ORDERED_ROWS && left.share < 1.0 && left.rows * GROUP_ROWS <= rows
+        // A kept row costs less than a grouped one, so a selective left side may be as large.
+        let weight = if is_grouped && left.share <= OTHER_SHARE { 1.0 } else { GROUP_ROWS };
+        rows >= MIN_ORDERED_ROWS && left.share < 1.0 && left.rows * weight <= rows
     }
 
     /// Whether the left side reads so many rows that it pays to remove those without a partner early.

@@ -77,7 +77,7 @@ use binder::{Binder, Bound};
 pub(super) use calls::function as postgres_function;
 pub(super) use collate::{collation_key, follow_search, is_search, keyed_text};
 pub use describe::Description;
-pub use generic::GenericPlan;
+pub use generic::{GenericPlan, LookupCondition};
 use precision::Columns;
 pub(super) use types::{cast as postgres_cast, to_decimal};
 

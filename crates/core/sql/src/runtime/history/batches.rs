@@ -23,7 +23,8 @@ pub(super) struct Destination {
 pub(super) struct Batches {
     destination: Arc<Destination>,
     rows: BatchBuilder,
-    origins: BatchBuilder,
+    /// The partitions and the offsets of a stream's rows.
+    origins: [Vec<i64>; 2],
 }
 
 impl Batches {
@@ -41,7 +42,8 @@ impl Batches {
     ) {
         datums::push_row(&mut self.rows, values);
         if self.destination.pipeline.stream.is_some() {
-            datums::push_row(&mut self.origins, [origin.0.into(), origin.1.into()].iter());
+            self.origins[0].push(origin.0.into());
+            self.origins[1].push(origin.1);
         }
     }
 
@@ -60,8 +62,10 @@ impl Batches {
     /// The work for the rows so far, if there are any.
     pub fn finish(&mut self) -> Option<Work> {
         let rows = (!self.rows.is_empty()).then(|| self.rows.finish())?;
-        let origins = (!self.origins.is_empty()).then(|| self.origins.finish());
-        Some(self.work(rows, origins))
+        let len = self.origins[0].len();
+        let columns =
+            std::mem::take(&mut self.origins).map(Column::of_bigints);
+        Some(self.work(rows, (len > 0).then(|| Batch { columns: columns.into(), len })))
     }
 
     fn work(&self, used: Batch, origins: Option<Batch>) -> Work {

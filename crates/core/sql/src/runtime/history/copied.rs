@@ -4,10 +4,12 @@
 
 use std::sync::Arc;
 
+use headwater_columns::Datum;
 use headwater_schema::binary::avro::{write_bytes, write_long};
-use headwater_topology::{FormatError, InputRecord, Part, RawRecord};
+use headwater_topology::{Field, FormatError, InputRecord, Part, RawRecord};
 
 use crate::collection::{Collection, CollectionKind};
+use crate::datums;
 use crate::error::{Condition, Error, Result, ValueError};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
@@ -26,6 +28,8 @@ use crate::value::{Row, Value};
 /// records, and reports them as it would in the topic.
 const UNUSABLE: u8 = 0;
 const USABLE: u8 = 1;
+/// A key with more columns is decoded as a row.
+const MAX_FLAT_KEY_COLUMNS: usize = 4;
 
 /// Appends a record in the form in which a copy has it.
 pub fn write_copied(record: &InputRecord<'_>, out: &mut Vec<u8>) {
@@ -75,6 +79,8 @@ pub struct RowKeys {
     decoder: Decoder,
     migrations: Option<MigrationCheck>,
     is_stream: bool,
+    /// The numbers of the value's and of the key's columns.
+    widths: [usize; 2],
 }
 
 impl RowKeys {
@@ -91,8 +97,11 @@ impl RowKeys {
         let migrations = MigrationCheck::new(&input.source);
         formats[0].reader.notes_migrations = migrations.is_some();
         TopicFormat::note_changed_types(&mut formats, &input.source);
+        TopicFormat::refuse_invalid_text(&mut formats);
+
         let is_stream = input.source.kind == CollectionKind::Stream;
-        Ok(RowKeys { decoder: Decoder::new(input, formats, false)?, migrations, is_stream })
+        let widths = [Part::Value, Part::Key].map(|part| input.source.fields(part).len());
+        Ok(RowKeys { decoder: Decoder::new(input, formats, false)?, migrations, is_stream, widths })
     }
 
     /// Everything in a table's definition on which its keys depend.
@@ -104,6 +113,10 @@ impl RowKeys {
     /// Replaces `out` with a record's key. Returns false if the record changes no row.
     pub fn write(&self, record: &InputRecord<'_>, out: &mut Vec<u8>) -> Result<bool> {
         out.clear();
+        if self.write_flat(record, out).is_some() {
+            return Ok(true);
+        }
+
         match self.usable_key(record) {
             Ok(None) => return Ok(false),
             Ok(Some((mut key, window))) => {
@@ -117,6 +130,67 @@ impl RowKeys {
             Err(FormatError::Unavailable(reason)) => return Err(Error::unavailable(reason)),
         }
         Ok(true)
+    }
+
+    fn write_flat(&self, record: &InputRecord<'_>, out: &mut Vec<u8>) -> Option<()> {
+        let mut datums = [Datum::Null; MAX_FLAT_KEY_COLUMNS];
+        let mut values = [const { Value::Null }; MAX_FLAT_KEY_COLUMNS];
+        let width = Some(self.widths[1]).filter(|width| *width <= MAX_FLAT_KEY_COLUMNS)?;
+        let (datums, values) = (&mut datums[..width], &mut values[..width]);
+        self.read_flat_key(record, datums, values)?;
+
+        for (datum, value) in datums.iter().zip(&mut *values).filter(|(_, it)| it.is_null()) {
+            value.set(datums::value(*datum));
+        }
+        write_usable(values, out);
+        Some(())
+    }
+
+    /// Reads the key of a record that has a row, unless that key may be unusable.
+    fn read_flat_key<'a>(
+        &'a self,
+        record: &InputRecord<'a>,
+        datums: &mut [Datum<'a>],
+        values: &mut [Value],
+    ) -> Option<()> {
+        let has_enum = self.migrations.as_ref().is_some_and(MigrationCheck::checks_labels_of_key);
+        let [reader, _] = self.decoder.readers().filter(|_| record.value.is_some() && !has_enum)?;
+        let field = Field { topic: &self.decoder.topic, part: Part::Key, headers: &record.headers };
+        reader.read_flat(field, record.key?, datums, values)?;
+        (!matches!(datums[0], Datum::Null) || !values[0].is_null()).then_some(())
+    }
+
+    /// As [`RowKeys::read_row`], but it puts most columns into `datums`, and only the others into
+    /// `values`. Both must have a NULL for each column of the value and of the key. After `None` they
+    /// may be partly filled, and only that method can read the record.
+    pub(super) fn read_flat<'a>(
+        &'a self,
+        record: &'a [u8],
+        datums: &mut [Datum<'a>],
+        values: &mut [Value],
+    ) -> Option<()> {
+        let ([_, reader], record) = (self.decoder.readers()?, read_copied(record));
+        let (datums, key_datums) = datums.split_at_mut(self.widths[0]);
+        let (values, key_values) = values.split_at_mut(self.widths[0]);
+
+        let (topic, headers) = (&self.decoder.topic, &record.headers);
+        reader.read_flat(
+            Field { topic, part: Part::Value, headers },
+            record.value?,
+            datums,
+            values,
+        )?;
+        if self.read_flat_key(&record, key_datums, key_values).is_none() {
+            key_datums.fill(Datum::Null);
+            let (key, _) = self.usable_key(&record).ok()??;
+            (key.len() == key_values.len()).then(|| key_values.clone_from_slice(&key))?;
+        }
+        Some(())
+    }
+
+    /// The number of the columns of [`RowKeys::read_flat`].
+    pub(super) fn flat_width(&self) -> usize {
+        self.widths[0] + self.widths[1]
     }
 
     fn usable_key(&self, record: &InputRecord<'_>) -> Result<Option<Key>, FormatError> {
@@ -148,6 +222,12 @@ impl RowKeys {
             Err(FormatError::Invalid(_)) => Ok(false),
             Err(FormatError::Unavailable(reason)) => Err(Error::unavailable(reason)),
         }
+    }
+
+    /// The used columns of a record, unless it has no row or cannot be used.
+    pub(super) fn row_of(&self, record: &InputRecord<'_>) -> Option<Row> {
+        let mut row = Row::new();
+        self.decode(0, record, &mut row).ok()?.then_some(row)
     }
 
     /// As [`RowKeys::read_row`], but a record that cannot be used is an error.

@@ -108,6 +108,13 @@ impl Decoded {
         self.items.len() == 0
     }
 
+    /// Whether only a few computed rows remain to be fed, which is not worth another thread.
+    pub fn is_light(&self) -> bool {
+        const MAX_BYTES: usize = 256 << 10;
+        let bytes = self.works.as_slice().iter().map(Work::computed_bytes).sum::<Option<usize>>();
+        self.items.len() == self.works.len() && bytes.is_some_and(|bytes| bytes <= MAX_BYTES)
+    }
+
     /// The work on a batch, if the next records are one.
     pub(super) fn first_work(&mut self) -> Option<&mut Work> {
         let is_next = matches!(self.items.as_slice().first(), Some(Item::Batch));
@@ -457,6 +464,7 @@ impl TopicInput {
         let migrations = MigrationCheck::new(&pipeline.source);
         formats[0].reader.notes_migrations = migrations.is_some();
         TopicFormat::note_changed_types(&mut formats, &pipeline.source);
+        TopicFormat::refuse_invalid_text(&mut formats);
 
         Ok(TopicInput {
             index,

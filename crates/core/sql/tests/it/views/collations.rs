@@ -356,3 +356,13 @@ fn an_index_has_the_order_and_the_equality_of_its_collation() {
     }
     assert_eq!(compare(&world, r#"SELECT * FROM w WHERE s COLLATE "C" > 'b'"#), None);
 }
+
+#[test]
+fn a_text_key_is_not_taken_for_the_label_of_an_enum() {
+    let mut world = world(["t (id TEXT PRIMARY KEY, e TEXT)"], 1);
+    declare(&mut world, rules("en-US"));
+    world.produce("t", record(r#""one""#, Some(r#"{"e":"low"}"#))).unwrap();
+
+    let rows = select(&world, "(SELECT id FROM t ORDER BY e)", usize::MAX).unwrap();
+    assert_eq!(rows, [r#"{"ID":"one"}"#]);
+}

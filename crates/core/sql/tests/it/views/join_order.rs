@@ -100,3 +100,16 @@ fn the_branches_of_an_or_filter_each_side_of_a_large_join() {
         assert_eq!(select(&world, &query, usize::MAX).unwrap(), [format!(r#"{{"N":{count}}}"#)]);
     }
 }
+
+#[test]
+fn a_selective_side_filters_the_rows_of_a_correlated_aggregate_of_its_size() {
+    let mut world = shop();
+    let counts = [("countries", 2), ("customers", 50_000), ("orders", 20_000)];
+    world.row_counts = counts.map(|(topic, count)| (topic.to_owned(), count)).into();
+    let query = "(SELECT sum((SELECT count(*) FROM orders o WHERE o.customer = c.id)) AS n \
+                 FROM customers c WHERE country IN (SELECT id FROM countries WHERE name LIKE '%1'))";
+
+    let Ok(Planned::Select(plan)) = world.plan(query) else { panic!("{query}") };
+    assert!(format!("{plan:?}").contains("reads_left_first: true"), "{plan}");
+    assert_eq!(select(&world, query, usize::MAX).unwrap(), [r#"{"N":1000}"#]);
+}

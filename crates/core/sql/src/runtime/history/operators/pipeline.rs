@@ -135,6 +135,11 @@ impl Work {
         self.pipeline.sink
     }
 
+    /// The size of the results, once all have been computed.
+    pub fn computed_bytes(&self) -> Option<usize> {
+        self.tasks.is_empty().then_some(self.result_bytes)
+    }
+
     pub fn is_finished(&self) -> bool {
         self.tasks.is_empty() && self.results.is_empty()
     }
