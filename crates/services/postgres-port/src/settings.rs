@@ -160,7 +160,9 @@ impl Definition {
 impl Settings {
     /// A setting's name in PostgreSQL's spelling, and its value.
     pub fn get(&self, name: &str) -> Result<(&str, &str)> {
-        if let Some((name, layers)) = self.others.get_key_value(&name.to_ascii_lowercase()) {
+        if !self.others.is_empty()
+            && let Some((name, layers)) = self.others.get_key_value(&name.to_ascii_lowercase())
+        {
             return Ok((name, layers.iter().flatten().next_back().map_or("", String::as_str)));
         }
         let definition = find(name)?;

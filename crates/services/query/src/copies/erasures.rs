@@ -42,7 +42,7 @@ impl Erasures {
     }
 
     /// By the offset of a mark, the key of the row that it erases in `copy`.
-    pub(super) fn rows_in(&self, copy: &TableCopy) -> Result<BTreeMap<i64, Vec<u8>>, Error> {
+    pub(super) fn rows_in(&self, copy: &mut TableCopy) -> Result<BTreeMap<i64, Vec<u8>>, Error> {
         let mut rows = BTreeMap::new();
         if !self.is_empty() {
             copy.for_each_row(|key, record| {

@@ -13,7 +13,7 @@ use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
 use tokio::time::{Instant, sleep};
 
 use super::erasures::{Erasures, erased_by};
-use super::history::{RecentEnds, first_recent_offsets};
+use super::history::{RecentEnds, compaction_lag_ms, first_recent_offsets, uncompacted_from};
 use super::placement::Placement;
 use super::tail::{Fetched, Tail, partition_of};
 use super::{IDLE_TIMEOUT, Origin, directory, evict_one, name_of};
@@ -186,6 +186,7 @@ struct Log {
     partitions: Vec<Extent>,
     /// A time before the offsets were listed.
     listed_at_ms: i64,
+    compaction_lag_ms: i64,
 }
 
 /// The offsets of one partition.
@@ -210,19 +211,21 @@ async fn describe(server: &Arc<Server>, local: &LocalCopy) -> Result<Log> {
     offsets::skip_earlier_results(&admin, &state, table, &mut ranges).await?;
 
     let id = admin.describe_topic(&table.topic).await.map_err(Failure::from)?.id.to_bytes();
-    let recent = first_recent_offsets(server, local, &ranges, listed_at_ms).await?;
+    let settings = TopicSettings::read(server, &table.topic).await?.unwrap_or_default();
+    let lag_ms = compaction_lag_ms(&settings);
+    let recent = first_recent_offsets(server, local, &ranges, (lag_ms, listed_at_ms)).await?;
     let partitions = ranges.iter().enumerate().map(|(index, range)| Extent {
         first_offset: whole[index].start,
         start: range.start,
         stable_end: range.end,
         first_recent_offset: recent.as_ref().map(|offsets| offsets[index]),
     });
-    Ok(Log { id, partitions: partitions.collect(), listed_at_ms })
+    Ok(Log { id, partitions: partitions.collect(), listed_at_ms, compaction_lag_ms: lag_ms })
 }
 
 fn changes(
     (keys, placement): (&RowKeys, &mut Option<Placement>),
-    (local, part): (&LocalCopy, &Part),
+    (local, log, part): (&LocalCopy, &Log, &mut Part),
     it: &Fetched,
 ) -> Result<Changes> {
     let erasures = Erasures::of(it, part.erased_before);
@@ -230,7 +233,9 @@ fn changes(
     if !erasures.is_empty() && !local.cuts.token.is_empty() {
         return Err(Interruption::Outdated("a key of its topic has been erased"));
     }
-    let erased_rows = erasures.rows_in(&part.copy)?;
+    let erased_rows = erasures.rows_in(&mut part.copy)?;
+    let (safe_offset, safe_ms) =
+        uncompacted_from(local, log.compaction_lag_ms, Timestamp::now().as_millisecond());
 
     let (mut changes, mut key, mut copied) = (Changes::default(), Vec::new(), Vec::new());
     for record in it.records.iter().map(|record| record.to_input()) {
@@ -253,6 +258,9 @@ fn changes(
             continue;
         }
 
+        if record.offset >= safe_offset && record.timestamp >= safe_ms {
+            changes.note_uncompacted(record.offset);
+        }
         copied.clear();
         write_copied(&record, &mut copied);
         changes.push(record.offset, &key, record.value.map(|_| &copied[..]));
@@ -281,15 +289,32 @@ struct Part {
     /// The erasures before this offset precede the build, so their records were never read.
     erased_before: i64,
     recent_ends: RecentEnds,
-    merge: Option<JoinHandle<std::result::Result<Merged, Error>>>,
+    merge: Option<RunningMerge>,
 }
 
+type RunningMerge = JoinHandle<std::result::Result<Merged, Error>>;
+
 impl Part {
+    /// A new copy also completes its merges, which would discard the columns of the first query.
+    async fn end_build(&mut self) -> Result<()> {
+        block_in_place(|| self.copy.end_build())?;
+        self.advance_merge().await?;
+        while let Some(merge) = self.merge.take_if(|_| self.erased_before > 0) {
+            self.complete(merge).await?;
+            self.advance_merge().await?;
+        }
+        Ok(())
+    }
+
+    async fn complete(&mut self, merge: RunningMerge) -> Result<()> {
+        let merged = merge.await.map_err(|_| Error::Closed)??;
+        Ok(block_in_place(|| self.copy.complete(merged, Timestamp::now().as_millisecond()))?)
+    }
+
     async fn advance_merge(&mut self) -> Result<()> {
         let now_ms = Timestamp::now().as_millisecond();
         if let Some(merge) = self.merge.take_if(|merge| merge.is_finished()) {
-            let merged = merge.await.map_err(|_| Error::Closed)??;
-            block_in_place(|| self.copy.complete(merged, now_ms))?;
+            self.complete(merge).await?;
         }
         if self.merge.is_none() {
             self.merge = self.copy.next_merge(now_ms).map(|it| spawn_blocking(|| it.run()));
@@ -322,7 +347,8 @@ async fn follow(
     for (index, &Extent { start, stable_end, .. }) in log.partitions.iter().enumerate() {
         let identity = format!("{:x?} {start} {}", log.id, RowKeys::identity(table));
         let (path, space) = (directory::of_partition(instance, name, index), &server.copies.space);
-        let copy = block_in_place(|| TableCopy::open(&path, space, (&identity, start), times))?;
+        let mut copy = block_in_place(|| TableCopy::open(&path, space, (&identity, start), times))?;
+        copy.begin_build();
 
         let mut recent_ends = RecentEnds::default();
         recent_ends.add(server, log.listed_at_ms, stable_end);
@@ -334,6 +360,8 @@ async fn follow(
     let host = QueryHost::new(server, "copy", server.context.own_authorization()).as_host();
     let keys = block_in_place(|| RowKeys::new(table, &host)).map_err(Failure::from)?;
     let mut tail = Tail::open(server, &starts).await?;
+    // No column has the headers of such a relation, and a source's are as large as its rows.
+    tail.drops_headers = table.is_view || table.capture.is_some();
     let mut follower = Follower {
         server,
         name,
@@ -359,9 +387,14 @@ async fn follow(
             let copy = &follower.parts[fetched.partition].copy;
             if fetched.position > copy.position() {
                 follower.require_tombstones(copy)?;
+                *lock(&local.advanced_at) = Instant::now();
                 block_in_place(|| -> Result<()> {
                     let part = &mut follower.parts[fetched.partition];
-                    let changes = changes((&keys, &mut placement), (local, &*part), &fetched)?;
+                    let changes = changes(
+                        (&keys, &mut placement),
+                        (local, &follower.log, &mut *part),
+                        &fetched,
+                    )?;
                     Ok(part.copy.append(changes, fetched.position, fetched.stable_end)?)
                 })?;
             }
@@ -394,9 +427,14 @@ impl Follower<'_> {
         self.release_old_states().await?;
 
         // A build is stored at once, because only blocks on disk keep their columns.
-        if has_caught_up && !self.is_ready || self.flushed_at.elapsed() > FLUSH_INTERVAL {
+        if has_caught_up && !self.is_ready {
+            for part in &mut self.parts {
+                part.end_build().await?;
+            }
+            (self.is_ready, self.flushed_at) = (true, Instant::now());
+        } else if self.is_ready && self.flushed_at.elapsed() > FLUSH_INTERVAL {
             block_in_place(|| self.parts.iter_mut().try_for_each(|part| part.copy.flush()))?;
-            (self.is_ready, self.flushed_at) = (self.is_ready || has_caught_up, Instant::now());
+            self.flushed_at = Instant::now();
         }
         for part in &mut self.parts {
             part.advance_merge().await?;

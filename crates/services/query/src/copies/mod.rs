@@ -27,7 +27,7 @@ use crate::server::Server;
 use crate::server::copies::{LocalCopy, SourceCuts, Status};
 pub(crate) use directory::resume;
 pub(crate) use follower::explain;
-pub(crate) use history::delay_compaction;
+pub(crate) use history::{delay_compaction, protect_next_states};
 pub(crate) use tail::{Fetched, Tail, only_partition, partition_of};
 
 /// How long a copy stays without a reader.
@@ -82,6 +82,7 @@ pub(crate) fn cuts_of(server: &Arc<Server>, source: &SourceOrSink) -> Arc<Source
             cut_topic: source_cut_topic(server, source),
             timeline: Mutex::default(),
             changed: Default::default(),
+            protection: Mutex::default(),
         });
         let (own, followed) = (Arc::clone(server), Arc::clone(&cuts));
         server.context.spawn("cuts", |stop| source_cuts::run(own, followed, stop));
@@ -96,19 +97,23 @@ pub(crate) fn copy_of(
     cuts: &Arc<SourceCuts>,
     table: &Collection,
 ) -> Arc<LocalCopy> {
-    let name = name_of(table, &cuts.token);
     let mut tables = lock(&server.copies.tables);
-    if let Some(copy) = tables.get(&name) {
+    // Computing the name would take longer than a lookup.
+    let is_same = |it: &&Arc<LocalCopy>| it.cuts.token == cuts.token && it.table == *table;
+    let known = tables.values().find(is_same);
+    if let Some(copy) = known.or_else(|| tables.get(&name_of(table, &cuts.token))) {
         *lock(&copy.read_at) = Instant::now();
         return Arc::clone(copy);
     }
 
+    let name = name_of(table, &cuts.token);
     let copy = Arc::new(LocalCopy {
         table: table.clone(),
         cuts: Arc::clone(cuts),
         status: Mutex::new(Status::Building),
         began: Instant::now(),
         read_at: Mutex::new(Instant::now()),
+        advanced_at: Mutex::new(Instant::now()),
         stalled_at: (-1).into(),
         is_subscribed: false.into(),
         indexes: Mutex::default(),

@@ -19,6 +19,8 @@ const LAGGING_TIMEOUT: Duration = Duration::from_millis(5);
 
 pub(crate) struct Tail {
     consumer: SharedConsumer,
+    /// See [`Polled::drops_headers`].
+    pub drops_headers: bool,
 }
 
 /// What one poll has read of a partition.
@@ -54,18 +56,19 @@ impl Tail {
         for (partition, offset) in starts {
             consumer.seek(partition, *offset).await?;
         }
-        Ok(Tail { consumer })
+        Ok(Tail { consumer, drops_headers: false })
     }
 
     pub(crate) async fn poll(
         &mut self,
         timeout: Duration,
     ) -> headwater_client::Result<Vec<Fetched>> {
+        let drops_headers = self.drops_headers;
         let poll = async move |consumer: &Consumer| -> headwater_client::Result<_> {
             let lags = consumer.positions().keys().any(|it| consumer.lag(it) != Some(0));
             let timeout = if lags { LAGGING_TIMEOUT } else { timeout };
 
-            let mut polled = Polled::default();
+            let mut polled = Polled { drops_headers, ..Polled::default() };
             consumer
                 .poll_in_place(timeout, |topic, index, records| polled.add(topic, index, records))
                 .await?;

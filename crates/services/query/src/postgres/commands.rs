@@ -136,7 +136,7 @@ impl Session {
         self.bind_arguments(portal)?;
         let statement = Rc::clone(&portal.statement);
         if portal.rows.is_none() && matches!(statement.command, Command::Query(_)) {
-            self.columns(portal).await?;
+            Box::pin(self.columns(portal)).await?;
         }
         if let Some(rows) = &mut portal.rows {
             let formats = Format::expand(&portal.codes, rows.columns.len())?;
@@ -149,7 +149,12 @@ impl Session {
             }
             return Ok(());
         }
+        Box::pin(self.execute_command(portal, limit)).await
+    }
 
+    /// Runs a portal that is no query.
+    async fn execute_command(&mut self, portal: &mut Portal, limit: Option<u64>) -> Result<()> {
+        let statement = Rc::clone(&portal.statement);
         if std::mem::replace(&mut portal.is_done, true) {
             return Err(Error::new(state::OBJECT_NOT_IN_PREREQUISITE_STATE, "The portal has run."));
         }

@@ -70,6 +70,7 @@ impl Connection<'_> {
             definitions: Default::default(),
             uncommitted: None,
             zone_sequence: None,
+            own_search_path: None,
         };
         let (transaction, portals) = Default::default();
         let session = Session { writer, executor, transaction, portals, definition: None };
@@ -380,7 +381,7 @@ impl Session {
             let (bytes, declared) = (bytes.as_deref(), statement.declared[index]);
             let mut described = declared;
             if declared == Type::UNSPECIFIED && bytes.is_some_and(|it| format.depends_on_type(it)) {
-                described = self.description(&statement).await?.parameters[index];
+                described = Box::pin(self.description(&statement)).await?.parameters[index];
             }
             parameters.push(parameter(bytes, format, declared, described)?);
         }

@@ -50,6 +50,8 @@ pub(super) struct Executor {
     pub uncommitted: Option<Arc<State>>,
     /// The version of the catalog from which the settings have their default time zone.
     pub zone_sequence: Option<u64>,
+    /// The last value of `search_path`, and whether it differs from the server's.
+    pub own_search_path: Option<(String, bool)>,
 }
 
 /// How long repeated statements rely on what an earlier one has found out.
@@ -216,11 +218,13 @@ impl Executor {
         };
 
         // A persistent query stores the property, and an export then repeats it.
-        let of_server = properties::search_path(server.context.settings(), &Properties::new());
-        match settings.get("search_path") {
-            Ok((_, path)) if settings.search_path() != of_server => {
-                session.properties.insert(SEARCH_PATH.to_owned(), path.to_owned())
-            }
+        let path = settings.get("search_path").map_or("", |(_, path)| path);
+        if self.own_search_path.as_ref().is_none_or(|(known, _)| known != path) {
+            let of_server = properties::search_path(server.context.settings(), &Properties::new());
+            self.own_search_path = Some((path.to_owned(), settings.search_path() != of_server));
+        }
+        match &self.own_search_path {
+            Some((path, true)) => session.properties.insert(SEARCH_PATH.to_owned(), path.clone()),
             _ => session.properties.remove(SEARCH_PATH),
         };
     }
@@ -323,17 +327,18 @@ impl Executor {
                 Ok(Rows::complete(text_columns(["name", "setting", "description"]), rows.collect()))
             }
             Query::Inspection(text) => {
-                let presentation = run_statement(&self.call(), &mut self.session, text).await?;
+                let presentation =
+                    Box::pin(run_statement(&self.call(), &mut self.session, text)).await?;
                 Ok(presentation.into_rows("description"))
             }
             Query::Explain(text) => {
                 let call = self.call();
-                let state = call.state().await.map_err(error_of)?;
+                let state = Box::pin(call.state()).await.map_err(error_of)?;
                 let statement =
                     postgres::parse(text, self.session.namespace(&call, &state.catalog), values)
                         .map_err(syntax_error)?;
                 let presentation = presented(&call, &mut self.session, &state, text, &statement);
-                Ok(presentation.await?.into_rows(EXPLAIN_COLUMN))
+                Ok(Box::pin(presentation).await?.into_rows(EXPLAIN_COLUMN))
             }
         }
     }
@@ -402,7 +407,9 @@ impl Executor {
     async fn select(&mut self, text: &str, arguments: Arguments<'_>) -> Result<Rows> {
         let mut call = self.call();
         if arguments.is_repeated {
-            self.recent.take_if(|recent| recent.start.elapsed() > RECENT_LIFETIME);
+            if self.recent.take_if(|recent| recent.start.elapsed() > RECENT_LIFETIME).is_some() {
+                self.plans.forget_lookups();
+            }
             let recent = self.recent.get_or_insert_with(Recent::begin);
             call.extensions.insert(recent.checks.clone());
             call.extensions.insert(recent.schemas.clone());
@@ -416,10 +423,30 @@ impl Executor {
         let state = match &self.uncommitted {
             Some(state) => Arc::clone(state),
             None if arguments.is_repeated => log.current(),
-            None => log.refreshed().await,
+            None => Box::pin(log.refreshed()).await,
         };
         let state = self.server.denials.apply(state);
-        let running = self.start_select(&call, &state, text, arguments.values).await?;
+        if arguments.is_repeated
+            && self.pinned.is_none()
+            && self.uncommitted.is_none()
+            && let Some((select, rows, warnings)) =
+                self.plans.look_up((&call, &self.session, &state), text, arguments.values).await
+        {
+            let columns = Column::of_all(&select.postgres_columns(), &select.declared_types);
+            return Ok(Rows::complete(columns, rows).with_warnings(warnings));
+        }
+        Box::pin(self.run_select(call, &state, text, arguments.values)).await
+    }
+
+    async fn run_select(
+        &mut self,
+        mut call: Call,
+        state: &State,
+        text: &str,
+        parameters: &[Parameter],
+    ) -> Result<Rows> {
+        call.used_grants.clear();
+        let running = self.start_select(&call, state, text, parameters).await?;
 
         // A suspended query must not keep the checks beyond their lifetime.
         call.extensions.remove::<RecentChecks>();

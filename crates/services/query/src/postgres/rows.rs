@@ -106,6 +106,11 @@ impl Rows {
         }
     }
 
+    pub(super) fn with_warnings(self, warnings: Vec<String>) -> Rows {
+        lock(&self.sink.0).warnings = warnings;
+        self
+    }
+
     /// Runs a query that writes to `sink` until its columns are known.
     pub(super) async fn start(
         sink: Sink,

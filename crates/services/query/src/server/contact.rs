@@ -31,6 +31,12 @@ struct Confirmation {
 }
 
 impl Contact {
+    /// Whether [`Contact::require`] would succeed at once.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        let asked_at = self.0.try_lock().ok().and_then(|confirmation| confirmation.asked_at);
+        asked_at.is_some_and(|asked_at| asked_at.elapsed() < LEASE)
+    }
+
     /// Fails unless most brokers have answered this server lately. Only queries cause requests, and
     /// at most one round for each lease.
     pub(crate) async fn require(&self, context: &Context) -> Result<()> {

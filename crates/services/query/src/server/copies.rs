@@ -73,6 +73,16 @@ pub(crate) struct SourceCuts {
     pub timeline: Mutex<Option<Timeline>>,
     /// Wakes the readers after a change of the timeline or of a copy.
     pub changed: Notify,
+    pub protection: Mutex<Protection>,
+}
+
+/// The topics of a source and its views whose compaction this server has delayed for transactions.
+#[derive(Default)]
+pub(crate) struct Protection {
+    /// The version of the catalog whose topics have all been tried.
+    pub sequence: Option<u64>,
+    /// By topic, its last stable offset after that.
+    pub first_offsets: BTreeMap<String, i64>,
 }
 
 pub(crate) struct LocalCopy {
@@ -82,6 +92,8 @@ pub(crate) struct LocalCopy {
     pub status: Mutex<Status>,
     pub began: Instant,
     pub read_at: Mutex<Instant>,
+    /// When it last got records, or else began.
+    pub advanced_at: Mutex<Instant>,
     /// The position of the source's cut after which a reader has waited in vain for the next one.
     pub stalled_at: AtomicI64,
     /// Whether it keeps the states at which subscriptions can resume.

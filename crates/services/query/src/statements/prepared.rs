@@ -1,10 +1,11 @@
 //! Runs a SELECT again without parsing and planning it.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
-use headwater_sql::Planner;
 use headwater_sql::ast::Statement;
 use headwater_sql::postgres::{GenericPlan, Parameter};
+use headwater_sql::{Planner, Row, Select};
 use tokio::time::Instant;
 
 use super::{Executed, Execution, Session, audit, transient_id};
@@ -14,7 +15,7 @@ use crate::failure::Result;
 use crate::health::readers;
 use crate::properties::{self, Properties};
 use crate::server::Call;
-use crate::transient::Query;
+use crate::transient::{Lookup, Query};
 
 const MAX_PLANS: usize = 64;
 const MAX_TEXT_BYTES: usize = 8 << 10;
@@ -23,6 +24,13 @@ struct Kept {
     /// It has the parameters of the first run, so it serves only for its names.
     statement: Statement,
     plan: GenericPlan,
+    lookup: Shortcut,
+}
+
+enum Shortcut {
+    Untried,
+    Unsuitable,
+    Ready(Box<Lookup>),
 }
 
 /// The plans of a connection's SELECTs, by their text.
@@ -32,6 +40,17 @@ pub(crate) struct Plans {
     basis: (u64, Properties),
     effective_properties: Properties,
     kept: HashMap<String, Kept>,
+}
+
+/// The execution of a statement that has its plan, and so needs no properties.
+fn execution<'a>(
+    call: &'a Call,
+    text: &'a str,
+    statement: &'a Statement,
+    host: Arc<QueryHost>,
+) -> Execution<'a> {
+    let (wait_until, properties) = (Instant::now(), Properties::new());
+    Execution { call, text, statement, properties, host, wait_until }
 }
 
 impl Plans {
@@ -67,7 +86,49 @@ impl Plans {
         if self.kept.len() >= MAX_PLANS && !self.kept.contains_key(text) {
             self.kept.clear();
         }
-        self.kept.insert(text.to_owned(), Kept { statement, plan });
+        self.kept.insert(text.to_owned(), Kept { statement, plan, lookup: Shortcut::Untried });
+    }
+
+    /// Makes the next lookups check their rights and their schemas again.
+    pub(crate) fn forget_lookups(&mut self) {
+        self.kept.values_mut().for_each(|kept| kept.lookup = Shortcut::Untried);
+    }
+
+    /// The plan, the rows and the warnings of the SELECT `text`, if it is a [`Lookup`]. Returns `None`
+    /// if it must be started.
+    pub(crate) async fn look_up(
+        &mut self,
+        (call, session, state): (&Call, &Session, &State),
+        text: &str,
+        parameters: &[Parameter],
+    ) -> Option<(&Select, Vec<Row>, Vec<String>)> {
+        let is_valid = self.is_valid(state, session);
+        let (kept, properties) = (self.kept.get_mut(text)?, &self.effective_properties);
+        let host = match &kept.lookup {
+            _ if !is_valid => return None,
+            Shortcut::Unsuitable => return None,
+            Shortcut::Untried => QueryHost::of_call(call, &transient_id()),
+            Shortcut::Ready(lookup) => Arc::clone(&lookup.host),
+        };
+        let planner =
+            Planner { catalog: &state.catalog, topics: call, host: &host.as_host(), properties };
+        let arguments = planner.lookup(&kept.plan, parameters)?;
+
+        // After a failure, the statement runs in the general way until the lookups are forgotten.
+        let mut lookup = match std::mem::replace(&mut kept.lookup, Shortcut::Unsuitable) {
+            Shortcut::Ready(lookup) => lookup,
+            _ => {
+                let select = planner.specialize(&kept.plan, parameters)?;
+                let execution = execution(call, text, &kept.statement, Arc::clone(&host));
+                Box::pin(execution.authorize_planning(state, &kept.statement)).await.ok()?;
+                Box::new(Lookup::new((call, state), select, host, properties)?)
+            }
+        };
+        let (rows, warnings) = lookup.run((call, state), arguments).await?;
+
+        kept.lookup = Shortcut::Ready(lookup);
+        let Shortcut::Ready(lookup) = &kept.lookup else { unreachable!("it has just been set") };
+        Some((&lookup.select, rows, warnings))
     }
 
     /// Starts the SELECT `text` with its kept plan, after the checks of a statement that is planned.
@@ -79,7 +140,7 @@ impl Plans {
         parameters: &[Parameter],
     ) -> Result<Option<Box<Query>>> {
         let kept = self.kept.get(text).filter(|_| self.is_valid(state, session));
-        let Some(Kept { statement, plan }) = kept else { return Ok(None) };
+        let Some(Kept { statement, plan, .. }) = kept else { return Ok(None) };
 
         let (host, properties) =
             (QueryHost::of_call(call, &transient_id()), &self.effective_properties);
@@ -90,9 +151,7 @@ impl Plans {
             return Ok(None);
         }
 
-        let (wait_until, session_properties) = (Instant::now(), Properties::new());
-        let execution =
-            Execution { call, text, statement, properties: session_properties, host, wait_until };
+        let execution = execution(call, text, statement, host);
         let outcome = async {
             execution.authorize_planning(state, statement).await?;
             let host = execution.host;

@@ -13,6 +13,7 @@ use headwater_client::consumer::{
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_client::{PartitionIndex, TopicPartition};
 use headwater_host::{AclOperation, Clients};
+use headwater_schema::{KEY_ID_HEADER, VALUE_ID_HEADER};
 use headwater_sql::{QueuedRecord, RecordBlock, RecordQueue};
 use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
@@ -24,6 +25,7 @@ use crate::server::Call;
 use crate::topics::offsets::{self, Range};
 pub(crate) use newest::{newest_record, newest_record_where};
 
+const ID_HEADERS: [&str; 2] = [KEY_ID_HEADER, VALUE_ID_HEADER];
 const POLL_RECORDS: usize = 4_000;
 /// The timeout of each consumer poll. A range that ends in a transaction marker is detected as
 /// complete only after this time.
@@ -125,10 +127,13 @@ struct Fetched {
 #[derive(Default)]
 pub(crate) struct Polled {
     pub blocks: Vec<(TopicPartition, RecordBlock)>,
+    /// Whether a record with a value keeps only the headers with the ids of its schemas.
+    pub drops_headers: bool,
 }
 
 impl Polled {
     pub(crate) fn add(&mut self, topic: &str, index: i32, records: RecordViews<'_>) {
+        let drops_headers = self.drops_headers;
         let mut block = self.open_block(topic, index);
         for record in records {
             if block.is_full() {
@@ -136,8 +141,11 @@ impl Polled {
             }
 
             block.push(record.offset(), record.timestamp(), record.key(), record.value());
+            let keeps_all = !drops_headers || record.value().is_none();
             for (name, value) in record.headers() {
-                block.push_header(name, value);
+                if keeps_all || ID_HEADERS.iter().any(|id| id.as_bytes() == name) {
+                    block.push_header(name, value);
+                }
             }
         }
     }

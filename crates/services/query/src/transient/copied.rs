@@ -68,6 +68,17 @@ impl CopyRead {
         if let Access::Found(records) = &self.access { Some(records.len()) } else { None }
     }
 
+    /// The sorted keys of the only rows that `input` needs, if a lookup finds all that a scan would.
+    pub(super) fn listed_keys(&self, input: &Input) -> Option<Vec<Vec<u8>>> {
+        // A lookup would miss the records with unusable keys, which the query must report.
+        RowKeys::listed(input).filter(|_| !self.snapshot.may_have_key_below(RowKeys::FIRST_USABLE))
+    }
+
+    /// The record of one of those keys. It blocks.
+    pub(super) fn get(&self, key: &[u8]) -> std::result::Result<Option<Vec<u8>>, Error> {
+        self.snapshot.get(key)
+    }
+
     /// Narrows a read of all rows to the keys or the index ranges of `input`.
     pub(super) fn narrowed(
         mut self,
@@ -75,9 +86,7 @@ impl CopyRead {
         input: &Input,
         host: &Arc<QueryHost>,
     ) -> Result<Self> {
-        // A lookup would miss the records with unusable keys, which the query must report.
-        let is_clean = !self.snapshot.may_have_key_below(RowKeys::FIRST_USABLE);
-        self.access = match (RowKeys::listed(input).filter(|_| is_clean), &input.index) {
+        self.access = match (self.listed_keys(input), &input.index) {
             (Some(keys), _) => {
                 call.server.lookups.local.fetch_add(keys.len() as u64, Ordering::Relaxed);
                 Access::Keys(keys)

@@ -432,8 +432,9 @@ async fn feed_decoded(
     response: &mut Response<'_>,
 ) -> Result<()> {
     while !records.is_empty() && !steps.run().is_done() {
+        let is_light = records.is_light();
         let feed = move |run: &mut Run| run.feed_decoded(&mut records).map(|()| records);
-        records = steps.take(feed).await?;
+        records = if is_light { steps.take_here(feed)? } else { steps.take(feed).await? };
         response.rows(steps.run().take_rows()).await?;
     }
     Ok(())

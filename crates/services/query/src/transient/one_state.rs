@@ -14,7 +14,7 @@ use headwater_table_copy::State as SourceState;
 
 use super::copied::CopyRead;
 use crate::catalog::State;
-use crate::copies::Origin;
+use crate::copies::{Origin, protect_next_states};
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result, SNAPSHOT_LOST};
 use crate::mutex::lock;
@@ -48,7 +48,7 @@ enum Pinned {
 }
 
 /// The relations of one source that a statement reads, each with the cut topic of a view.
-type Group<'a> = (&'a SourceOrSink, Vec<(&'a Collection, Option<String>)>);
+type Group<'a> = (&'a SourceOrSink, &'a [(&'a Collection, Option<&'a str>)]);
 
 /// By their names, the copies from which a statement reads its relations. The others are read
 /// from their state stores or their topics.
@@ -59,31 +59,47 @@ pub(super) async fn choose(
     pinned: Option<&PinnedStates>,
     host: &QueryHost,
 ) -> Result<BTreeMap<String, CopyRead>> {
-    let mut groups = BTreeMap::<&str, Group<'_>>::new();
-    for Input { source: table, .. } in inputs.iter().filter(|_| call.server.copies.are_enabled()) {
-        if let Some(Origin { source, cut_topic }) = Origin::of(&call.server, state, table) {
-            let (_, relations) = groups.entry(&source.token).or_insert((source, Vec::new()));
-            if relations.iter().all(|(known, _)| known.name != table.name) {
-                relations.push((table, cut_topic));
-            }
+    let tables = inputs.iter().map(|it| &it.source).filter(|_| call.server.copies.are_enabled());
+    let origins = tables.filter_map(|it| Some((it, Origin::of(&call.server, state, it)?)));
+    let origins = Vec::from_iter(origins);
+
+    let mut groups = BTreeMap::<&str, (&SourceOrSink, Vec<(&Collection, Option<&str>)>)>::new();
+    for (table, Origin { source, cut_topic }) in &origins {
+        let (_, relations) = groups.entry(&source.token).or_insert((*source, Vec::new()));
+        if relations.iter().all(|(known, _)| known.name != table.name) {
+            relations.push((*table, cut_topic.as_deref()));
         }
     }
 
     let mut reads = BTreeMap::new();
-    for group in groups.into_values() {
-        if let Some(floor) = floor(call, &group, pinned.is_some()) {
-            reads
-                .extend(Box::pin(choose_of_source(call, state, group, floor, pinned, host)).await?);
+    for (source, relations) in groups.values() {
+        let group = (*source, &relations[..]);
+        if let Some(floor) = floor(call, group, pinned.is_some()) {
+            let found = Box::pin(choose_of_source(call, state, group, floor, pinned, host)).await?;
+            reads.extend(relations.iter().map(|(table, _)| table.name.clone()).zip(found));
         }
     }
     Ok(reads)
 }
 
+/// As [`choose`], for one relation of `source` outside of a transaction with REPEATABLE READ.
+pub(super) async fn choose_one(
+    call: &Call,
+    state: &State,
+    source: &SourceOrSink,
+    relation: (&Collection, Option<&str>),
+    host: &QueryHost,
+) -> Result<Option<CopyRead>> {
+    let group = (source, std::slice::from_ref(&relation));
+    let Some(floor) = floor(call, group, false) else { return Ok(None) };
+    Ok(Box::pin(choose_of_source(call, state, group, floor, None, host)).await?.pop())
+}
+
 /// The position before which the connection must not read a source; `None` if the statement needs
 /// no copy, because it and all earlier ones read the same view.
-fn floor(call: &Call, (source, relations): &Group<'_>, is_repeatable: bool) -> Option<i64> {
+fn floor(call: &Call, (source, relations): Group<'_>, is_repeatable: bool) -> Option<i64> {
     let mut all = call.extensions.get::<SeenStates>().map(|seen| lock(&seen.0));
-    let only_view = match &relations[..] {
+    let only_view = match relations {
         [(view, Some(_))] if !is_repeatable => Some(&view.topic),
         _ => None,
     };
@@ -99,6 +115,7 @@ fn floor(call: &Call, (source, relations): &Group<'_>, is_repeatable: bool) -> O
     }
 }
 
+/// The copy of each relation, or none if the only one is to be read without it.
 async fn choose_of_source(
     call: &Call,
     state: &State,
@@ -106,7 +123,7 @@ async fn choose_of_source(
     floor: i64,
     pinned: Option<&PinnedStates>,
     host: &QueryHost,
-) -> Result<Vec<(String, CopyRead)>> {
+) -> Result<Vec<CopyRead>> {
     let first = relations[0].0;
     let known = pinned.and_then(|all| lock(&all.0).get(&source.token).cloned());
     let goal = match known {
@@ -126,7 +143,10 @@ async fn choose_of_source(
         state.catalog.materializer(&table.name).is_some_and(|query| query.paused)
     };
     let is_first_read = matches!(goal, Goal::Latest { .. });
-    let mut search = Search::new(call, source, &relations, goal, is_paused(first));
+    if is_first_read && pinned.is_some() {
+        Box::pin(protect_next_states(&call.server, state, source)).await;
+    }
+    let mut search = Search::new(call, source, relations, goal, is_paused(first));
     let (reads, position, pin) = match search.run().await {
         Ok(found) => (found.reads, found.since.max(found.floor), Pinned::At(found.state)),
         Err(Missing { reason, .. }) if search.is_alone() => {
@@ -149,5 +169,5 @@ async fn choose_of_source(
     if let Some(all) = pinned {
         lock(&all.0).insert(source.token.clone(), pin);
     }
-    Ok(relations.iter().map(|(table, _)| table.name.clone()).zip(reads).collect())
+    Ok(reads)
 }

@@ -198,7 +198,7 @@ impl Table {
             let locations = searches.iter().flat_map(|(_, locations)| locations);
             let partitions = BTreeSet::from_iter(locations.map(|location| location.partition));
             let is_searched = |partition| partitions.contains(&partition);
-            snapshot = Some(TableSnapshot::open(call, self, is_searched).await?);
+            snapshot = Some(Box::pin(TableSnapshot::open(call, self, is_searched)).await?);
         }
 
         let mut found = Vec::new();
@@ -217,13 +217,13 @@ impl Table {
                     if !snapshot.is_local(location.partition) {
                         counter = &call.server.lookups.forwarded;
                     }
-                    snapshot.find(call, lookup).await?
+                    Box::pin(snapshot.find(call, lookup)).await?
                 } else if let Some(records) = self.find_here(&lookup).await {
                     records
                 } else {
                     counter = &call.server.lookups.forwarded;
                     let url = owner_url(call, &location)?;
-                    from_wire(forward(call, &url, STORE_PATH, to_sorted(&lookup)).await?)?
+                    from_wire(Box::pin(forward(call, &url, STORE_PATH, to_sorted(&lookup))).await?)?
                 };
 
                 if found.len() > before && !records.is_empty() {

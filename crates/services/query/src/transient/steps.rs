@@ -25,12 +25,20 @@ impl Steps {
         self.run.as_mut().expect("the last step has been awaited")
     }
 
+    /// Takes a step that is known to be short.
+    pub(super) fn take_here<T>(
+        &mut self,
+        step: impl FnOnce(&mut Run) -> std::result::Result<T, Error>,
+    ) -> Result<T> {
+        Ok(block_in_place(|| step(self.run()))?)
+    }
+
     pub(super) async fn take<T: Send + 'static>(
         &mut self,
         step: impl FnOnce(&mut Run) -> std::result::Result<T, Error> + Send + 'static,
     ) -> Result<T> {
         if self.is_lookup {
-            return Ok(block_in_place(|| step(self.run()))?);
+            return self.take_here(step);
         }
 
         let mut run = self.run.take().expect("the last step has been awaited");

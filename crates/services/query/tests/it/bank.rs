@@ -200,6 +200,15 @@ pub struct Connection<'a> {
 }
 
 impl Connection<'_> {
+    /// Prepares a query with one parameter and one column, which are numbers.
+    pub fn prepare(&self, query: &str) -> impl Fn(i32) -> Result<Vec<i64>, String> {
+        let statement = self.runtime.block_on(self.client.prepare(query)).unwrap();
+        move |id| match self.runtime.block_on(self.client.query(&statement, &[&id])) {
+            Ok(rows) => Ok(rows.iter().map(|row| row.get(0)).collect()),
+            Err(error) => Err(error.as_db_error().unwrap().message().to_owned()),
+        }
+    }
+
     /// The rows of some statements, separated by spaces. An error has its SQLSTATE and its message.
     pub fn try_rows(&self, statements: &str) -> Result<String, String> {
         let describe = |it: &DbError| format!("{} {}", it.code().code(), it.message());

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_serdes::block_on;
 
-use crate::bank::{Bank, Change, Connection};
+use crate::bank::{Bank, Change, Connection, record};
 use crate::support::{admin, eventually};
 
 const TABLES: &str =
@@ -111,6 +111,58 @@ fn a_transaction_keeps_its_state_for_relations_that_it_reads_later() {
 }
 
 #[test]
+fn a_copy_that_is_built_during_a_transaction_has_its_state() {
+    let bank = Bank::start();
+    let (port, mut writer) = (bank.serve(&[PATIENT]), bank.writer());
+    let settings = [("segment.ms", Some("50")), ("min.cleanable.dirty.ratio", Some("0"))];
+    block_on(admin(&bank.broker).set_topic_config("savings", &settings)).unwrap();
+    // No cut explains the marker of this part.
+    writer.commit_part(transfer(0));
+    writer.commit(transfer(1));
+
+    let connection = port.connect();
+    assert_eq!(connection.rows(&format!("{BEGIN}; SELECT balance FROM checking")), "999999");
+    for amount in 2..8 {
+        writer.commit(transfer(amount));
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    assert_eq!(connection.rows("SELECT balance FROM savings"), "1");
+    assert_eq!(connection.rows(&format!("COMMIT; {TABLES}")), "999993,7");
+}
+
+#[test]
+fn a_prepared_lookup_sees_each_earlier_commit_and_never_goes_back() {
+    let bank = Bank::start();
+    let (port, mut writer) = (bank.serve(&[PATIENT]), bank.writer());
+    writer.commit(transfer(0));
+    let (connection, of_view) = (port.connect(), port.connect());
+    connection.rows("CREATE MATERIALIZED VIEW twice AS SELECT id, 2 * balance AS n FROM savings");
+
+    let in_table = connection.prepare("SELECT 100 / balance FROM savings WHERE id = $1 LIMIT 1");
+    let in_view = "SELECT n FROM twice WHERE id = $1 AND n <> 8";
+    let (in_view, in_store) = (connection.prepare(in_view), of_view.prepare(in_view));
+    for amount in [1, 2, 4, 0, 5, 10] {
+        writer.commit(transfer(amount).into_iter().chain([("savings", 2, Some(50))]));
+        match amount {
+            0 => assert!(in_table(1).unwrap_err().to_lowercase().contains("by zero")),
+            _ => assert_eq!(in_table(1), Ok(vec![100 / amount])),
+        }
+        assert_eq!([2, 3].map(&in_table), [Ok(vec![2]), Ok(vec![])]);
+
+        let expected = Ok(Vec::from_iter((amount != 4).then_some(2 * amount)));
+        connection.rows("SELECT * FROM savings");
+        assert_eq!(in_view(1), expected);
+        eventually(|| in_store(1), expected);
+        assert_eq!([2, 3].map(&in_store), [Ok(vec![100]), Ok(vec![])]);
+    }
+
+    writer.commit([("savings", 1, None)]);
+    assert_eq!(in_table(1), Ok(vec![]));
+    writer.write([record(("savings", 1, Some(1))).with_key("no JSON")], true);
+    assert!(in_table(2).unwrap_err().contains("To skip such records"));
+}
+
+#[test]
 fn a_state_that_compaction_has_spoiled_fails_the_transaction() {
     let bank = Bank::start();
     let (port, mut writer) = (bank.serve(&[PATIENT]), bank.writer());
@@ -120,6 +172,8 @@ fn a_state_that_compaction_has_spoiled_fails_the_transaction() {
 
     let (early, late) = (port.connect(), port.connect());
     assert_eq!(early.rows(&format!("{BEGIN}; SELECT balance FROM checking")), "999999");
+    let without_lag = [("min.compaction.lag.ms", Some("0"))];
+    block_on(admin(&bank.broker).set_topic_config("savings", &without_lag)).unwrap();
     late.rows(
         "CREATE STREAM log (balance INT) WITH (KAFKA_TOPIC = 'savings', VALUE_FORMAT = 'JSON')",
     );

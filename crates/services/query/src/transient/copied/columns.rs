@@ -1,11 +1,11 @@
-//! Decodes the batches of a scan from the columns that their segments keep. The first query that
-//! needs a column decodes the records, and leaves that column for the others.
+//! Decodes the batches of a scan from the columns that their segments keep. The first query
+//! decodes the records, and leaves their columns for the others.
 
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
-use headwater_sql::{CopiedColumns, CopiedRows, Decoded, InputDecoder};
-use headwater_table_copy::{Batch, ColumnId, Records, Result, Segment};
+use headwater_sql::{ColumnEncoder, CopiedColumns, CopiedRows, Decoded, InputDecoder};
+use headwater_table_copy::{Batch, Records, Result, Segment};
 
 use crate::mutex::lock;
 
@@ -22,28 +22,34 @@ struct SharedSegment {
 
 struct Reading {
     decoder: Arc<InputDecoder>,
-    /// Those of the decoder's columns, if it has any.
-    ids: Vec<ColumnId>,
+    /// Empty if the query needs records.
+    encoders: Vec<ColumnEncoder>,
 }
 
 impl Reading {
     fn read(&self, segment: &Segment) -> Result<Contents> {
-        let Some(columns) = self.decoder.columns().filter(|_| segment.keeps_columns()) else {
-            return segment.records().map(Contents::Records);
-        };
-
-        let kept = self.ids.iter().map_while(|id| segment.column(*id).transpose());
-        let kept = kept.collect::<Result<Vec<_>>>()?;
-        if kept.len() == self.ids.len() {
-            return Ok(Contents::Columns(CopiedColumns::new(kept)));
+        let encoders = if segment.keeps_columns() { &self.encoders[..] } else { &[] };
+        for ColumnEncoder { ids, used, .. } in encoders {
+            let kept = used.iter().map_while(|index| segment.column(ids[*index]).transpose());
+            let kept = kept.collect::<Result<Vec<_>>>()?;
+            if kept.len() == used.len() {
+                return Ok(Contents::Columns(CopiedColumns::new(kept)));
+            }
         }
 
-        // Without chunks the query reads the records, and reports what is wrong.
         let records = segment.records()?;
-        let encoded = columns.encoder().ok().and_then(|it| it.encode(records.iter()));
-        let Some(chunks) = encoded else { return Ok(Contents::Records(records)) };
-        self.ids.iter().zip(&chunks).for_each(|(id, chunk)| segment.keep_column(*id, chunk));
-        Ok(Contents::Columns(CopiedColumns::new(chunks)))
+        for encoder @ ColumnEncoder { ids, used, .. } in encoders {
+            // Columns that the query does not use are converted only in order to be kept.
+            if (ids.len() <= used.len() + 1 || segment.has_room_for(ids))
+                && let Some(mut chunks) = encoder.encode(records.iter())
+            {
+                ids.iter().zip(&chunks).for_each(|(id, chunk)| segment.keep_column(*id, chunk));
+                let used = used.iter().map(|index| std::mem::take(&mut chunks[*index]));
+                return Ok(Contents::Columns(CopiedColumns::new(used.collect())));
+            }
+        }
+        // Without chunks the query reads the records, and reports what is wrong.
+        Ok(Contents::Records(records))
     }
 
     fn decode(
@@ -77,8 +83,8 @@ pub(super) struct BatchDecoder {
 
 impl BatchDecoder {
     pub(super) fn new(decoder: Arc<InputDecoder>) -> BatchDecoder {
-        let ids = decoder.columns().map(|it| it.ids()).unwrap_or_default();
-        BatchDecoder { reading: Arc::new(Reading { decoder, ids }), latest: Vec::new() }
+        let encoders = decoder.columns().map(|it| it.encoders()).unwrap_or_default();
+        BatchDecoder { reading: Arc::new(Reading { decoder, encoders }), latest: Vec::new() }
     }
 
     fn shared(&mut self, segment: Segment) -> Arc<SharedSegment> {

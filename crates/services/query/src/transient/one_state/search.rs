@@ -11,6 +11,7 @@ use headwater_sql::{Collection, SourceOrSink};
 use headwater_table_copy::{Absence, Relation, Snapshot, State, Timeline, Unreadable, Version};
 use tokio::time::{Instant, timeout};
 
+use super::SeenStates;
 use crate::copies::{self, only_partition};
 use crate::failure::{Failure, SNAPSHOT_LOST};
 use crate::mutex::lock;
@@ -145,14 +146,14 @@ impl<'a> Search<'a> {
     pub(super) fn new(
         call: &'a Call,
         source: &SourceOrSink,
-        relations: &'a [(&'a Collection, Option<String>)],
+        relations: &[(&'a Collection, Option<&'a str>)],
         goal: Goal,
         is_paused: bool,
     ) -> Search<'a> {
         let cuts = copies::cuts_of(&call.server, source);
-        let members = relations.iter().map(|(table, cut_topic)| Member {
+        let members = relations.iter().map(|&(table, cut_topic)| Member {
             table,
-            cut_topic: cut_topic.as_deref(),
+            cut_topic,
             copy: copies::copy_of(&call.server, &cuts, table),
         });
         let (members, listed, began) = (members.collect(), BTreeMap::new(), Instant::now());
@@ -240,12 +241,17 @@ impl<'a> Search<'a> {
                 // A transaction that began without a state could read no other relation.
                 let is_transaction =
                     matches!(self.goal, Goal::Latest { suits_other_views: true, .. });
+                let has_waited =
+                    self.call.received_at.elapsed() > self.setting("query.build.wait.ms");
+                let wait = self.setting("query.state.wait.ms");
                 let is_final = match member.cut_topic {
-                    _ if !self.is_alone() || is_transaction => {
-                        self.call.received_at.elapsed() > self.setting("query.build.wait.ms")
-                    }
+                    _ if !self.is_alone() || is_transaction => has_waited,
                     Some(_) => build_time > VIEW_BUILD_WAIT,
-                    None => build_time > self.setting("query.state.wait.ms"),
+                    // A scan would end after the build. But it keeps an HTTP connection alive.
+                    None if self.call.extensions.get::<SeenStates>().is_some() && !has_waited => {
+                        lock(&member.copy.advanced_at).elapsed() > wait
+                    }
+                    None => build_time > wait,
                 };
                 Err(member.missing(Reason::Building, is_final))
             }
