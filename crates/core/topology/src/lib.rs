@@ -83,7 +83,7 @@ pub use store::{
     StoreSpec, WindowFilter,
 };
 #[doc(hidden)]
-pub use store::{FirstEntries, KeyFilter};
+pub use store::{FirstEntries, InlineKey, KeyFilter};
 #[doc(hidden)]
 pub use task::SPLIT_NOTE;
 pub use task::{

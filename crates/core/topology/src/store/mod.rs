@@ -11,6 +11,7 @@
 
 mod cache;
 mod filter;
+mod inline_key;
 mod layout;
 mod prefixes;
 mod query;
@@ -28,6 +29,7 @@ use std::ops::Bound;
 use crate::error::StoreError;
 
 pub use filter::{KeyFilter, WindowFilter};
+pub use inline_key::InlineKey;
 pub(crate) use layout::{Layout, Segmented, Shape, StoreKey, prefix_end};
 pub use prefixes::FirstEntries;
 pub use query::{Entry, Page};

@@ -5,11 +5,11 @@
 //! including uncommitted ones. The cache belongs to a task, so an abort discards it.
 
 use std::collections::BTreeMap;
-use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
 use super::layout::{DATA, prefix_end, split_value};
-use super::{KeyFilter, Order, ReadStore, StoreSpec};
+use super::{InlineKey, KeyFilter, Order, ReadStore, StoreSpec};
 use crate::error::Result;
 
 /// The number of entries that a range keeps beyond those requested, to replace deleted ones.
@@ -110,9 +110,9 @@ impl Range {
 
 pub(super) struct PrefixCache {
     /// No prefix starts with another, so a key can only belong to the last one that is not above it.
-    ranges: BTreeMap<Box<[u8]>, Range>,
+    ranges: BTreeMap<InlineKey, Range>,
     /// The prefix that the CLOCK algorithm evicted last.
-    hand: Box<[u8]>,
+    hand: InlineKey,
     bytes: usize,
     /// The limit while one record is processed. The task evicts only between records.
     max_bytes: usize,
@@ -127,7 +127,7 @@ impl PrefixCache {
         let filter = spec.suffix_bytes.map(|_| KeyFilter::open(spec, store)).transpose()?;
         Ok(PrefixCache {
             ranges: BTreeMap::new(),
-            hand: Box::default(),
+            hand: InlineKey::default(),
             bytes: 0,
             max_bytes,
             filter: spec.suffix_bytes.zip(filter.flatten()),
@@ -145,7 +145,7 @@ impl PrefixCache {
             return Some(Arc::clone(&self.no_entries));
         }
 
-        let Range { first, is_referenced, .. } = self.ranges.get_mut(prefix)?;
+        let Range { first, is_referenced, .. } = self.ranges.get_mut(&prefix.into())?;
         *is_referenced = true;
         (first.entries.len() >= count || first.end.is_none()).then(|| Arc::clone(first))
     }
@@ -187,7 +187,7 @@ impl PrefixCache {
             !filter.insert(&key[..key.len().saturating_sub(*suffix_bytes)])
         });
 
-        let mut earlier = self.ranges.range_mut::<[u8], _>((Unbounded, Included(key)));
+        let mut earlier = self.ranges.range_mut(..=InlineKey::from(key));
         if let Some((prefix, range)) = earlier.next_back()
             && key.starts_with(prefix)
             && range.first.end().is_none_or(|end| key < end)
@@ -202,7 +202,7 @@ impl PrefixCache {
 
     /// Evicts the next range that has not been read lately, or else returns to the first range.
     pub fn evict(&mut self) {
-        let mut later = self.ranges.range_mut::<[u8], _>((Included(&*self.hand), Unbounded));
+        let mut later = self.ranges.range_mut(self.hand.clone()..);
         let unread = later.find_map(|(prefix, range)| {
             (!std::mem::take(&mut range.is_referenced)).then(|| prefix.clone())
         });
@@ -214,15 +214,16 @@ impl PrefixCache {
     }
 
     /// A cached prefix that starts with `prefix`, or with which `prefix` starts.
-    fn overlapping(&self, prefix: &[u8]) -> Option<Box<[u8]>> {
-        let before = self.ranges.range::<[u8], _>((Unbounded, Excluded(prefix))).next_back();
-        let after = self.ranges.range::<[u8], _>((Excluded(prefix), Unbounded)).next();
+    fn overlapping(&self, prefix: &[u8]) -> Option<InlineKey> {
+        let key = InlineKey::from(prefix);
+        let before = self.ranges.range(..key.clone()).next_back();
+        let after = self.ranges.range((Excluded(key), Unbounded)).next();
         let mut neighbours = before.into_iter().chain(after).map(|(other, _)| other);
         neighbours.find(|other| prefix.starts_with(other) || other.starts_with(prefix)).cloned()
     }
 
     fn remove(&mut self, prefix: &[u8]) -> Option<Arc<FirstEntries>> {
-        let range = self.ranges.remove(prefix)?;
+        let range = self.ranges.remove(&prefix.into())?;
         self.bytes -= range.bytes(prefix);
         Some(range.first)
     }

@@ -3,21 +3,23 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::ops::Bound;
 
 use fjall::Slice;
-use headwater_topology::{KeyFilter, Order, ReadStore, Store, StoreError, StoreSpec, WindowFilter};
+use headwater_topology::{
+    InlineKey, KeyFilter, Order, ReadStore, Store, StoreError, StoreSpec, WindowFilter,
+};
 
 use super::checkpoint::Checkpoint;
-use super::snapshot::key_range;
 use super::{Lease, StoreStatus};
 
-/// The memory of a buffered write beyond its key and value: two allocations and its share of a tree
+/// The memory of a buffered write beyond its key and value: an allocation and its share of a tree
 /// node.
 const ENTRY_OVERHEAD_BYTES: usize = 72;
 
 /// A store's uncommitted writes by key; `None` is a deletion. Values are `Slice`s, so that a commit
 /// moves them into the database without copying.
-type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
+type Writes = BTreeMap<InlineKey, Option<Slice>>;
 /// A range of store keys, whose end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
 
@@ -178,7 +180,7 @@ impl BufferedStore {
         &self,
         range: (&[u8], Option<&[u8]>),
         order: Order,
-        writes: impl Iterator<Item = (&'a Box<[u8]>, &'a Option<Slice>)>,
+        writes: impl Iterator<Item = (&'a InlineKey, &'a Option<Slice>)>,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
         let is_after = |a: &[u8], b: &[u8]| match order {
@@ -210,7 +212,7 @@ impl ReadStore for BufferedStore {
             return Ok(None);
         }
 
-        match self.changes.writes.get(key) {
+        match self.changes.writes.get(&key.into()) {
             Some(written) => Ok(written.as_deref().map(Cow::Borrowed)),
             None if self.changes.deleted_range_of(key).is_some()
                 || self.filter_excludes(key, key) =>
@@ -228,7 +230,8 @@ impl ReadStore for BufferedStore {
         order: Order,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
-        let writes = self.changes.writes.range::<[u8], _>(key_range(from, to));
+        let end = to.map_or(Bound::Unbounded, |to| Bound::Excluded(InlineKey::from(to)));
+        let writes = self.changes.writes.range((Bound::Included(InlineKey::from(from)), end));
         match order {
             Order::Ascending => self.merge((from, to), order, writes, visit),
             Order::Descending => self.merge((from, to), order, writes.rev(), visit),
@@ -250,7 +253,8 @@ impl Store for BufferedStore {
         if from >= to {
             return Ok(());
         }
-        for (key, value) in self.changes.writes.extract_if(from.clone()..to.clone(), |_, _| true) {
+        let range = InlineKey::from(&*from)..InlineKey::from(&*to);
+        for (key, value) in self.changes.writes.extract_if(range, |_, _| true) {
             self.uncommitted_bytes -=
                 key.len() + value.map_or(0, |value| value.len()) + ENTRY_OVERHEAD_BYTES;
         }

@@ -115,8 +115,8 @@ impl CommittedStore {
                 }
                 for (key, value) in changes.writes {
                     match value {
-                        Some(value) => entries.insert(key, value),
-                        None => entries.remove(&key),
+                        Some(value) => entries.insert((*key).into(), value),
+                        None => entries.remove(&*key),
                     };
                 }
             }

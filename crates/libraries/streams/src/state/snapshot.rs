@@ -18,20 +18,14 @@ pub(crate) enum Snapshot {
     Disk(DiskVersion),
 }
 
-pub(super) fn key_range<'a>(
-    from: &'a [u8],
-    to: Option<&'a [u8]>,
-) -> (Bound<&'a [u8]>, Bound<&'a [u8]>) {
-    (Bound::Included(from), to.map_or(Bound::Unbounded, Bound::Excluded))
-}
-
 pub(super) fn scan_entries(
     entries: &Entries,
     (from, to): (&[u8], Option<&[u8]>),
     order: Order,
     visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
 ) {
-    let mut range = entries.range::<[u8], _>(key_range(from, to));
+    let end = to.map_or(Bound::Unbounded, Bound::Excluded);
+    let mut range = entries.range::<[u8], _>((Bound::Included(from), end));
     match order {
         Order::Ascending => range.all(|(key, value)| visit(key, value)),
         Order::Descending => range.rev().all(|(key, value)| visit(key, value)),
