@@ -41,26 +41,52 @@ fn position_note(cut_topic: &str) -> String {
 struct HeldRecord {
     offset: i64,
     timestamp: i64,
-    key: Option<Vec<u8>>,
-    value: Option<Vec<u8>>,
+    /// The lengths of the key and the value, unless they are null.
+    lengths: [Option<usize>; 2],
     headers: Vec<Header>,
-}
-
-impl HeldRecord {
-    fn byte_size(&self) -> usize {
-        [&self.key, &self.value].into_iter().flatten().map(Vec::len).sum()
-    }
 }
 
 /// The fetched records of one input that the gate has not admitted.
 #[derive(Default)]
 struct Held {
     records: VecDeque<HeldRecord>,
-    bytes: usize,
+    /// The keys and values of the records, after those of the released ones.
+    bytes: Vec<u8>,
+    released_bytes: usize,
     position: Option<i64>,
 }
 
 impl Held {
+    fn push(&mut self, record: &ConsumedRecord<'_>) {
+        if self.released_bytes > self.bytes.len() / 2 {
+            self.bytes.drain(..std::mem::take(&mut self.released_bytes));
+        }
+
+        let parts = [record.key(), record.value()];
+        parts.into_iter().flatten().for_each(|part| self.bytes.extend_from_slice(part));
+        self.records.push_back(HeldRecord {
+            offset: record.offset(),
+            timestamp: record.timestamp(),
+            lengths: parts.map(|part| part.map(<[u8]>::len)),
+            headers: record.owned_headers(),
+        });
+    }
+
+    /// Passes the first records to a task's input, as long as `admit` accepts their offsets.
+    fn release(&mut self, task: &mut Task, input: usize, mut admit: impl FnMut(i64) -> bool) {
+        let mut rest = &self.bytes[self.released_bytes..];
+        while let Some(record) = self.records.pop_front_if(|it| admit(it.offset)) {
+            let HeldRecord { offset, timestamp, lengths, headers } = record;
+            let [key, value] = lengths.map(|length| rest.split_off(..length?));
+            task.add(input, InputRecord { offset, timestamp, key, value, headers });
+        }
+
+        self.released_bytes = self.bytes.len() - rest.len();
+        if self.records.is_empty() {
+            (self.bytes, self.released_bytes) = (Vec::new(), 0);
+        }
+    }
+
     fn next_offset(&self) -> Option<i64> {
         self.records.front().map(|record| record.offset).or(self.position)
     }
@@ -195,15 +221,7 @@ impl Cuts {
     }
 
     pub(super) fn hold(&mut self, input: usize, record: &ConsumedRecord<'_>) {
-        let record = HeldRecord {
-            offset: record.offset(),
-            timestamp: record.timestamp(),
-            key: record.key().map(<[u8]>::to_vec),
-            value: record.value().map(<[u8]>::to_vec),
-            headers: record.owned_headers(),
-        };
-        self.held[input].bytes += record.byte_size();
-        self.held[input].records.push_back(record);
+        self.held[input].push(record);
     }
 
     pub(super) fn set_position(&mut self, input: usize, position: i64, stable_end: Option<i64>) {
@@ -215,7 +233,8 @@ impl Cuts {
 
     /// The number and the size of the records that are held for an input.
     pub(super) fn held(&self, input: usize) -> (usize, usize) {
-        (self.held[input].records.len(), self.held[input].bytes)
+        let held = &self.held[input];
+        (held.records.len(), held.bytes.len() - held.released_bytes)
     }
 
     pub(super) fn note_discontinuity(&mut self, now_ms: u64) {
@@ -256,14 +275,7 @@ impl Cuts {
         self.has_begun |= self.gate.is_open();
 
         for (input, held) in self.held.iter_mut().enumerate() {
-            while let Some(record) =
-                held.records.pop_front_if(|it| self.gate.admit(input, it.offset))
-            {
-                held.bytes -= record.byte_size();
-                let HeldRecord { offset, timestamp, key, value, headers } = record;
-                let (key, value) = (key.as_deref(), value.as_deref());
-                task.add(input, InputRecord { offset, timestamp, key, value, headers });
-            }
+            held.release(task, input, |offset| self.gate.admit(input, offset));
 
             // The task sees no lag, so it never waits for the records that are held.
             let Some(next_offset) = held.next_offset() else { continue };
