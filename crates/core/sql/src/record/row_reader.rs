@@ -539,10 +539,7 @@ impl RowReader {
                     return Ok(self.read_captured(captured, field.part, schema, payload)?);
                 }
 
-                let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
-                let value =
-                    layout.read(payload, &resolution.record_type, wanted, self.invalid_text)?;
-                (self.row_of(value), resolution)
+                (self.read_avro(layout, &resolution, payload)?, resolution)
             }
             Model::Protobuf(layout, codec) => {
                 let (codec, payload) = codec.open(&frame).map_err(|error| invalid(&error))?;
@@ -574,6 +571,22 @@ impl RowReader {
         Ok(self.resolved(row, &resolution, field.part)?)
     }
 
+    fn read_avro(
+        &self,
+        layout: &Layout,
+        resolution: &Resolution,
+        payload: &[u8],
+    ) -> Result<Row, ValueError> {
+        let flat = resolution.flat_record.as_ref();
+        let flat = flat.filter(|_| matches!(self.invalid_text, InvalidText::Replace));
+        if let Some(row) = flat.and_then(|it| it.read(payload)) {
+            return Ok(row);
+        }
+        let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
+        let value = layout.read(payload, &resolution.record_type, wanted, self.invalid_text)?;
+        Ok(self.row_of(value))
+    }
+
     fn resolved(&self, row: Row, resolution: &Resolution, part: Part) -> Result<Row, ValueError> {
         if self.notes_migrations {
             return migration::corrected(row, resolution, part, &*self.host);
@@ -589,9 +602,8 @@ impl RowReader {
         payload: &[u8],
     ) -> Result<Row, ValueError> {
         let retyped = captured.retyped(id, layout);
-        let whole = layout
-            .read(payload, &resolution.record_type, &self.wanted, self.invalid_text)
-            .and_then(|value| self.resolved(self.row_of(value), resolution, part));
+        let whole = self.read_avro(layout, resolution, payload);
+        let whole = whole.and_then(|row| self.resolved(row, resolution, part));
         let (mut row, misfit) = if let Ok(row) = whole {
             (row, None)
         } else {
