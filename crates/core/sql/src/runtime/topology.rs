@@ -9,6 +9,7 @@ mod guards;
 mod join;
 mod lookup;
 mod null_groups;
+mod positions;
 mod sorted;
 mod view;
 
@@ -369,6 +370,10 @@ impl Builder {
     fn first_steps(&mut self, pipeline: &Pipeline, steps: &[Step]) -> Result<Rows> {
         let mut rows = self.source(pipeline)?;
         for (index, step) in steps.iter().enumerate() {
+            if index == 1 && self.stores_positions(pipeline, steps) {
+                rows = self.positioned_table(&rows);
+                continue;
+            }
             if !rows.is_table && matches!(step, Step::ToTable | Step::ToFilteredTable(_)) {
                 let is_repartitioned = matches!(steps[..index], [.., Step::Repartition { .. }]);
                 rows.flow = self.order_updates(&rows, &pipeline.source.topic, is_repartitioned);

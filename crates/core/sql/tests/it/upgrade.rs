@@ -211,7 +211,7 @@ fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
         (
             "SELECT g, COUNT(*) FROM b GROUP BY g",
             "table-2 aggregate-3",
-            "order-1 aggregate-3-order",
+            "order-1 deletions-1 aggregate-3-order",
             "",
         ),
         (&format!("SELECT k, COUNT(*) FROM s {window}"), "aggregate-1", "", "its changelog"),

@@ -2,7 +2,8 @@
 
 use super::{AnyTopic, Flow, Graph, Role, key_value_layout, new_spec};
 use crate::operator::{
-    FilteredTableSource, RowFn, Suppress, Suppressed, TableMap, TableSource, ToStream,
+    DecidedTableSource, FilteredTableSource, RowFn, Suppress, Suppressed, TableMap, TableSource,
+    ToStream,
 };
 use crate::record::Value;
 use crate::store::{Layout, Materialized};
@@ -32,6 +33,21 @@ impl Graph {
         let stream = self.repartition_if_needed(stream, &options.name);
         let table =
             stream.at(self.add("table", Role::Root, &[stream.node], FilteredTableSource(keep)));
+        self.materialize(&table, options);
+        table
+    }
+
+    /// Converts a partitioned stream to a table. `decide` gets a key's row and a record's value. It
+    /// returns `None` to keep that row, and otherwise the new one, which is `None` for a deletion.
+    #[doc(hidden)]
+    pub fn to_decided_table(
+        &mut self,
+        stream: &Flow,
+        options: Materialized,
+        decide: impl Fn(Option<&Value>, Value) -> Option<Option<Value>> + Send + Sync + 'static,
+    ) -> Flow {
+        let table =
+            stream.at(self.add("table", Role::Root, &[stream.node], DecidedTableSource(decide)));
         self.materialize(&table, options);
         table
     }

@@ -27,7 +27,9 @@ pub(crate) use stateless::{Branch, PassThrough, Sink, SinkTopic, Transform};
 pub(crate) use stream_join::{StreamJoin, StreamJoinResult, StreamJoinSide};
 pub(crate) use suppress::Suppress;
 pub use suppress::Suppressed;
-pub(crate) use table::{FilteredTableSource, Regroup, TableMap, TableSource, ToStream};
+pub(crate) use table::{
+    DecidedTableSource, FilteredTableSource, Regroup, TableMap, TableSource, ToStream,
+};
 pub(crate) use table_history::TableHistory;
 pub(crate) use table_join::{TableJoin, TableJoinSide};
 

@@ -40,6 +40,28 @@ impl Operator for FilteredTableSource {
     }
 }
 
+/// Converts a stream to a table, as [`Graph::to_decided_table`](crate::graph::Graph::to_decided_table)
+/// describes.
+pub(crate) struct DecidedTableSource<F>(pub F);
+
+impl<F> Operator for DecidedTableSource<F>
+where
+    F: Fn(Option<&Value>, Value) -> Option<Option<Value>> + Send + Sync,
+{
+    fn process(&self, cx: &mut Context<'_>, node: &Node, mut record: AnyRecord) -> Result<()> {
+        let Some(key) = &record.key else { return cx.drop_keyless(&record) };
+        let Some(value) = record.value.take() else { return cx.drop_record() };
+        let stored = cx.lookup(node.id, key, LATEST)?.map(|row| row.value);
+
+        match (self.0)(stored.as_ref(), value) {
+            Some(value) if value.is_some() || stored.is_some() => {
+                cx.publish(node, AnyRecord { value, old: stored, ..record })
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
 pub(crate) struct ToStream;
 
 impl Operator for ToStream {

@@ -1,5 +1,6 @@
 //! Builds the aggregation of a continuous query.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_topology::graph::{
@@ -34,6 +35,13 @@ fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
         }
         aggregate
     })
+}
+
+/// A row that ends with the last of `columns`, and is NULL in the others.
+fn only(columns: &BTreeSet<usize>, row: &[Value]) -> Row {
+    let mut narrowed = vec![Value::Null; columns.last().map_or(0, |last| last + 1)];
+    columns.iter().for_each(|column| narrowed[*column] = row[*column].clone());
+    narrowed
 }
 
 impl Builder {
@@ -71,7 +79,7 @@ impl Builder {
 
         let flow = if aggregate.of_table {
             self.guard_table(&rows.flow, aggregate.computed_arguments())?;
-            let regrouped = self.regroup(rows, &aggregate.keys, &name)?;
+            let regrouped = self.regroup(rows, &aggregate.keys, Some(&aggregate.calls), &name)?;
             let regrouped = self.track_extremes(regrouped, aggregate, &name);
             let subtract = accumulator(&aggregation, |aggregation, states, row, _| {
                 aggregation.subtract(states, row)
@@ -113,10 +121,12 @@ impl Builder {
         Ok(self.table_step(table, TableStep::Results(aggregation)))
     }
 
+    /// Repartitions the changes of a table by `keys`. With `readers`, a row keeps only their columns.
     pub(super) fn regroup(
         &mut self,
         rows: &Rows,
         keys: &[Expr],
+        readers: Option<&[Expr]>,
         name: &str,
     ) -> Result<graph::Regrouped> {
         let nulls = self.null_groups;
@@ -137,8 +147,12 @@ impl Builder {
             });
         }
 
-        let select =
-            Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
+        let used = readers.map(|exprs| BTreeSet::from_iter(exprs.iter().flat_map(Expr::columns)));
+        let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
+            let narrowed =
+                used.as_ref().map(|used| graph::Value::new(only(used, row.get::<Row>())));
+            Some((key_of(row)?, narrowed.unwrap_or_else(|| row.clone())))
+        });
         let format = AnyFormat::new(Internal);
         if !self.plan.format.restores_order() {
             return Ok(self.graph.regroup(&rows.flow, name, format.clone(), Some(format), select));

@@ -249,7 +249,7 @@ impl Builder {
         let name = self.name("rank");
         let changes = if rows.is_table {
             let keys = (0..rank.partition_count).map(|index| Expr::column(index, "", Type::Null));
-            let regrouped = self.regroup(rows, &keys.collect::<Vec<_>>(), &name)?;
+            let regrouped = self.regroup(rows, &keys.collect::<Vec<_>>(), None, &name)?;
             self.graph.changes(&regrouped)
         } else {
             // The result may later be joined with a stream, which needs its versions.

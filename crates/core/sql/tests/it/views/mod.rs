@@ -14,6 +14,7 @@ mod generator;
 mod generic_plans;
 mod growth;
 mod indexes;
+mod inputs;
 mod join_order;
 mod json;
 mod limits;

@@ -1,27 +1,34 @@
 //! Turns the records of a view's input into changes.
 //!
-//! The filters and projections that an input alone feeds are computed here, before its row is measured
-//! or stored. So `length(body)` costs what it returns, and a row that no condition selects costs
-//! nothing.
+//! The filters and projections that an input alone feeds are computed first, before its row is
+//! measured, repartitioned or stored. So `length(body)` costs what it returns, and a row that no
+//! condition selects costs nothing.
 
 use std::sync::Arc;
 
+use headwater_topology::graph::Flow;
 use headwater_topology::{Error, Processor, Record};
 
 use super::changes::{Changes, Context, Failure, Outcome, within_limit};
 use super::multiset::Store;
 use super::operator::{evaluate, holds};
+use crate::error::Result;
 use crate::expr::eval::Program;
+use crate::host::Host;
 use crate::limits::MAX_KEY_BYTES;
 use crate::plan::view::{Operator, View};
+use crate::runtime::topology::positions::{is_later, remove_position, without_position};
+use crate::runtime::topology::{Builder, with_formats};
 use crate::sortable::{digest, prefix};
 use crate::value::{Row, Value};
 
 type Computed = Result<Row, Failure>;
 
-pub(super) enum RowStep {
+enum RowStep {
     Filter(Program),
     Project(Vec<Program>),
+    /// The filters that follow the uses of an input, of which a row must pass or fail in one.
+    AnyFilter(Vec<Program>),
 }
 
 /// The indexes of the filters and projections through which all rows of an input pass, in order.
@@ -39,53 +46,120 @@ pub(super) fn leading_steps(view: &View, input: usize) -> Vec<usize> {
     std::iter::successors(read, next).skip(1).collect()
 }
 
+fn row_steps(view: &View, input: usize, host: &Arc<dyn Host>) -> Result<Vec<RowStep>> {
+    let operators = &view.operators;
+    let reads = (0..operators.len()).filter(|it| operators[*it] == Operator::Read(input));
+    let filters: Option<Vec<_>> = reads.map(|read| Operator::filter_of(operators, read)).collect();
+    if let Some(filters) = filters.filter(|filters| filters.len() > 1) {
+        let programs = filters.into_iter().map(|condition| Program::new(condition, host));
+        return Ok(vec![RowStep::AnyFilter(programs.collect::<Result<_>>()?)]);
+    }
+
+    let step = |index: usize| match &operators[index] {
+        Operator::Filter(_, condition) => Program::new(condition, host).map(RowStep::Filter),
+        Operator::Project(_, columns) => Program::all(columns, host).map(RowStep::Project),
+        _ => unreachable!("other operators have state or several results"),
+    };
+    leading_steps(view, input).into_iter().map(step).collect()
+}
+
+fn compute(steps: &[RowStep], mut row: Row, max_row_bytes: usize) -> Option<Computed> {
+    for step in steps {
+        let computed = match step {
+            RowStep::Filter(condition) => match holds(condition, &row) {
+                Ok(false) => return None,
+                outcome => outcome.map(|_| row),
+            },
+            RowStep::Project(columns) => columns.iter().map(|it| evaluate(it, &row)).collect(),
+            RowStep::AnyFilter(all) if all.iter().all(|it| holds(it, &row) == Ok(false)) => {
+                return None;
+            }
+            RowStep::AnyFilter(_) => Ok(row),
+        };
+        match computed {
+            Ok(next) => row = next,
+            failure => return Some(failure),
+        }
+    }
+    Some(within_limit(row, max_row_bytes))
+}
+
+impl Builder {
+    /// Replaces each row of an input by what its first steps compute, followed by whether that is a
+    /// row or a failure. A row that they remove becomes a deletion.
+    pub(super) fn compute_rows(&mut self, rows: &Flow, view: &View, input: usize) -> Result<Flow> {
+        let steps = row_steps(view, input, &self.host)?;
+        let max_row_bytes = self.plan.max_view_row_bytes();
+
+        let computed = self.graph.transform(rows, false, move |mut record, out| {
+            record.value = record.value.take().and_then(|mut value| {
+                let row = value.get_mut::<Row>();
+                let computed = compute(&steps, std::mem::take(row), max_row_bytes)?;
+                let is_row = computed.is_ok();
+                *row = computed.unwrap_or_else(|failure| failure.to_row());
+                row.push(is_row.into());
+                Some(value)
+            });
+            out.emit(record)
+        });
+        Ok(with_formats(computed, None))
+    }
+}
+
 #[derive(Clone)]
 pub(super) struct InputReader {
-    /// For a table, what was computed from the last row of each key.
+    /// For a table, the last value of each key.
     pub store: Option<Store>,
-    /// `None` if the store has the rows themselves, whatever their size.
-    pub steps: Option<Arc<[RowStep]>>,
+    /// Whether the values are those of [`Builder::compute_rows`]. Otherwise they are the input's rows,
+    /// whatever their size.
+    pub is_computed: bool,
+    /// Whether they have then passed [`Builder::position_rows`].
+    pub has_positions: bool,
     pub max_row_bytes: usize,
 }
 
 impl InputReader {
-    fn compute(&self, mut row: Row) -> Option<Computed> {
-        let Some(steps) = &self.steps else { return Some(Ok(row)) };
-        for step in steps.iter() {
-            let computed = match step {
-                RowStep::Filter(condition) => match holds(condition, &row) {
-                    Ok(false) => return None,
-                    outcome => outcome.map(|_| row),
-                },
-                RowStep::Project(columns) => columns.iter().map(|it| evaluate(it, &row)).collect(),
-            };
-            match computed {
-                Ok(next) => row = next,
-                failure => return Some(failure),
-            }
-        }
-        Some(within_limit(row, self.max_row_bytes))
-    }
-
     fn store_key(&self, key: &[Value]) -> Vec<u8> {
         let sortable = prefix(key);
-        let is_too_long = self.steps.is_some() && sortable.len() > MAX_KEY_BYTES;
+        let is_too_long = self.is_computed && sortable.len() > MAX_KEY_BYTES;
         if is_too_long { digest(key).into() } else { sortable }
     }
 
-    /// With steps, an entry ends with whether it is a row or a failure.
-    fn encode(&self, computed: &Computed) -> Row {
-        let mut entry = computed.as_ref().map_or_else(Failure::to_row, Row::clone);
-        entry.extend(self.steps.as_ref().map(|_| Value::Boolean(computed.is_ok())));
-        entry
+    fn decode(&self, mut entry: Row) -> Outcome<Computed> {
+        match self.is_computed.then(|| entry.pop()) {
+            None | Some(Some(Value::Boolean(true))) => Ok(Ok(entry)),
+            Some(_) => Failure::of_row(&entry)
+                .map(Err)
+                .ok_or_else(|| Error::Format("A view's input is in an unknown format.".to_owned())),
+        }
     }
 
-    fn decode(&self, mut entry: Row) -> Outcome<Computed> {
-        let decoded = match self.steps.as_ref().map(|_| entry.pop()) {
-            None | Some(Some(Value::Boolean(true))) => Some(Ok(entry)),
-            Some(_) => Failure::of_row(&entry).map(Err),
-        };
-        decoded.ok_or_else(|| Error::Format("A view's input is in an unknown format.".to_owned()))
+    /// Applies an update to the store. Returns the old and the new value, without positions.
+    fn update(
+        &self,
+        cx: &mut Context<'_, '_>,
+        (store, key): (Store, Vec<u8>),
+        mut new: Option<Row>,
+    ) -> Outcome<[Option<Row>; 2]> {
+        let old = store.get(cx, &key)?;
+        if self.has_positions {
+            if old.as_ref().zip(new.as_ref()).is_some_and(|(old, new)| is_later(old, new)) {
+                return Ok([None, None]);
+            }
+            new.take_if(|update| without_position(update).is_none());
+        }
+
+        match &new {
+            new if *new == old => return Ok([None, None]),
+            Some(new) => store.put(cx, &key, new.clone())?,
+            None => store.delete(cx, &key)?,
+        }
+
+        let mut values = [old, new];
+        if self.has_positions {
+            values.iter_mut().flatten().for_each(remove_position);
+        }
+        Ok(values)
     }
 }
 
@@ -94,20 +168,16 @@ impl Processor<Row, Row> for InputReader {
     type Value = Changes;
 
     fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<Row, Row>) -> Outcome {
-        let (mut old, new) = (None, record.value.and_then(|row| self.compute(row)));
-        if let Some((store, key)) = self.store.zip(record.key) {
-            let key = self.store_key(&key);
-            old = store.get(cx, &key)?.map(|entry| self.decode(entry)).transpose()?;
-            match &new {
-                new if *new == old => return Ok(()),
-                Some(new) => store.put(cx, &key, self.encode(new))?,
-                None => store.delete(cx, &key)?,
-            }
-        }
+        let [old, new] = match self.store.zip(record.key) {
+            Some((store, key)) => self.update(cx, (store, self.store_key(&key)), record.value)?,
+            None => [None, record.value],
+        };
 
         let mut changes = Changes::default();
-        for (computed, count) in [(old, -1), (new, 1)] {
-            computed.map_or(Ok(()), |it| changes.add(it, count, self.max_row_bytes))?;
+        for (entry, count) in [(old, -1), (new, 1)] {
+            if let Some(entry) = entry {
+                changes.add(self.decode(entry)?, count, self.max_row_bytes)?;
+            }
         }
         changes.forward(cx, Vec::new())
     }

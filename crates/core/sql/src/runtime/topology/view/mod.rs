@@ -41,7 +41,7 @@ use crossing::ClockColumn;
 use failures::FailureLog;
 use held::HeldResults;
 use holds::HoldSender;
-use input::{InputReader, RowStep, leading_steps};
+use input::{InputReader, leading_steps};
 use join::JoinSide;
 use multiset::Store;
 use operator::{Exchange, Filter, KeyedOperator, Project, Runner, Unnest};
@@ -118,36 +118,32 @@ impl Builder {
             format.reader.keeps_end_of_day = view.keeps_end_of_day;
         }
 
-        let step = |index: usize| match &view.operators[index] {
-            Operator::Filter(_, condition) => {
-                Program::new(condition, &self.host).map(RowStep::Filter)
-            }
-            Operator::Project(_, columns) => {
-                Program::all(columns, &self.host).map(RowStep::Project)
-            }
-            _ => unreachable!("other operators have state or several results"),
-        };
-        let steps =
-            self.steps_of_input(view, index).into_iter().map(step).collect::<Result<_>>()?;
+        let is_computed = self.plan.has_large_rows;
+        let is_unhashed = self.plan.unhashed_topics.contains(&input.source.topic);
         let reader = InputReader {
             store: None,
-            steps: self.plan.has_large_rows.then_some(steps),
+            is_computed,
+            has_positions: is_computed && is_unhashed,
             max_row_bytes: self.plan.max_view_row_bytes(),
         };
 
         let mut rows = self.read(input, formats)?;
+        if is_computed {
+            rows.flow = self.compute_rows(&rows.flow, view, index)?;
+        }
         if input.source.kind == CollectionKind::Stream {
             return Ok(self.run(&rows.flow, None, reader));
         }
 
-        let updates = if self.plan.unhashed_topics.contains(&input.source.topic) {
+        if is_unhashed {
             rows =
                 self.repartition(&rows, None, &KeyEncoding { format: None, window: None }, false)?;
-            self.order_updates(&rows, &input.source.topic, true)
-        } else if self.plan.has_large_rows {
-            rows.flow
-        } else {
-            self.storable(&rows.flow, false)
+        }
+        let updates = match (is_computed, is_unhashed) {
+            (true, true) => self.position_rows(&rows.flow),
+            (true, false) => rows.flow,
+            (false, true) => self.order_updates(&rows, &input.source.topic, true),
+            (false, false) => self.storable(&rows.flow, false),
         };
         let options = self.options(&format!("input-{index}")).without_caching_new_keys();
         let store = Some(self.view_store(options));
