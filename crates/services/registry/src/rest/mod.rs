@@ -62,6 +62,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/associations/resources/{id}", get(associations::list)),
         ("/associations/resources/{namespace}/{name}", get(associations::list)),
         ("/associations/subjects/{subject}", get(associations::list)),
+        ("/v1/subjects", get(subjects::summaries)),
         ("/v1/metadata/id", get(root::cluster_id)),
         ("/v1/metadata/version", get(root::version)),
     ];

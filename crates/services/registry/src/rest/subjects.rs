@@ -1,14 +1,16 @@
 //! The handlers of the Schema Registry's `/subjects` REST endpoints.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_host::AclOperation;
 use headwater_host::audit::Effect;
 use headwater_subjects::response::SchemaVersion;
 use headwater_subjects::{
-    Deleted, Entry, ErrorCode, Registry, SchemaRequest, SubjectPrefix, TagRequest, VersionSelector,
+    Config, Deleted, Entry, ErrorCode, Registry, SchemaRequest, SubjectPrefix, TagRequest,
+    VersionSelector,
 };
+use serde::Serialize;
 
 use super::Reply;
 use super::access::Change;
@@ -16,11 +18,41 @@ use super::call::{Call, with_effect};
 use super::permissions::{Permission, Purpose};
 use crate::failure::Failure;
 
+/// The size of the schemas after which a response of [`summaries`] takes no further subject.
+const MAX_SUMMARY_BYTES: usize = 8 << 20;
+
 pub(super) async fn list(call: Call) -> Reply {
     let state = call.latest().await?;
     let subjects = state
         .subjects(&SubjectPrefix::new(&call.context, call.query("subjectPrefix")), call.deleted());
     call.json(&call.page(call.listed(subjects, |subject| subject).await?))
+}
+
+#[derive(Serialize)]
+struct Summary<'a> {
+    latest: Option<SchemaVersion<'a>>,
+    config: Option<Config>,
+}
+
+/// The latest version and the own settings of each subject that a parameter `name` has. This is
+/// Headwater's extension. A client asks separately about the subjects that are left out: aliases,
+/// those that it may not read, and those beyond the size limit.
+pub(super) async fn summaries(call: Call) -> Reply {
+    let state = call.latest().await?;
+    let named = call.query_all("name").map(|name| (name, call.context.subject(name)));
+    let plain = named.filter(|(_, it)| !it.is_context() && state.resolve_alias(it.clone()) == *it);
+
+    let (mut summaries, mut bytes) = (BTreeMap::new(), 0);
+    for (name, subject) in call.listed(Vec::from_iter(plain), |(_, subject)| subject).await? {
+        let latest = state.version(&subject, VersionSelector::Latest, false).ok();
+        bytes += latest.map_or(0, |entry| entry.definition.schema.len());
+        let config = state.config(&subject).ok();
+        summaries.insert(name, Summary { latest: latest.map(SchemaVersion::from), config });
+        if bytes >= MAX_SUMMARY_BYTES {
+            break;
+        }
+    }
+    call.json(&summaries)
 }
 
 pub(super) async fn versions(call: Call) -> Reply {

@@ -134,3 +134,34 @@ fn the_acls_of_a_subjects_topic_decide() {
     }
     assert_eq!(follower.get("/subjects").status, 401);
 }
+
+#[test]
+fn summaries_equal_the_single_responses_and_omit_aliases_and_unreadable_subjects() {
+    let (_broker, options) = start_secured_broker();
+    let registry = Instance::open(&options);
+    let send = |user: &str, line: &str, body: Value| {
+        registry.send(&[format!("Authorization: Basic {user}")], line, &body).ok()
+    };
+    for (subject, field) in [("orders-value", "a"), ("orders-value", "b"), ("salaries-value", "c")]
+    {
+        send(ADMIN, &format!("POST /subjects/{subject}/versions"), record(field));
+    }
+    send(ADMIN, "PUT /config/orders-value", json!({"compatibility": "FULL"}));
+    send(ADMIN, "PUT /config/orders2-value", json!({"alias": "salaries-value"}));
+
+    let get = |user, path: &str| send(user, &format!("GET {path}"), Value::Null);
+    let path =
+        "/v1/subjects?name=orders-value&name=orders-key&name=orders2-value&name=salaries-value";
+    let mut expected = json!({
+        "orders-value": {
+            "latest": get(READER, "/subjects/orders-value/versions/2"),
+            "config": get(READER, "/config/orders-value"),
+        },
+        "orders-key": {"latest": null, "config": null},
+    });
+    assert_eq!(get(READER, path), expected);
+
+    let latest = get(ADMIN, "/subjects/salaries-value/versions/1");
+    expected["salaries-value"] = json!({"latest": latest, "config": null});
+    assert_eq!(get(ADMIN, path), expected);
+}
