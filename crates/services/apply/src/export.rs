@@ -195,12 +195,15 @@ async fn add_subjects(
 ) -> Result<()> {
     let mut names = registry.subjects().await?;
     names.retain(|name| !belongs_to(name, owned));
-    let read = async |name: String| {
-        let Some(version) = registry.version(&name, "latest").await? else { return Ok(None) };
-        let level = registry.level(&name).await?.0;
-        Ok(Some((name, (version, level))))
-    };
-    let latest = BTreeMap::from_iter(read_each(names, &read).await?.into_iter().flatten());
+    let mut summaries = registry.summaries(&Vec::from_iter(names.iter().map(|it| &**it))).await;
+    names.retain(|name| !summaries.contains_key(name));
+    let others = read_each(&names, |name| registry.summary(name)).await?;
+    summaries.extend(names.into_iter().zip(others));
+
+    let latest = BTreeMap::from_iter(summaries.into_iter().filter_map(|(name, summary)| {
+        let level = summary.level();
+        Some((name, (summary.latest?, level)))
+    }));
 
     for (name, (Version { body, .. }, level)) in &latest {
         // A new registry numbers its versions anew, so only an earlier version is named.

@@ -14,6 +14,8 @@ use crate::cluster::{call, found, or_refusal, read_each, require};
 use crate::{Cluster, Error, Result};
 
 const LEVEL: &str = "compatibilityLevel";
+/// The length after which a query takes no further name. Proxies limit a request's line to 8 KiB.
+const MAX_QUERY_BYTES: usize = 4 << 10;
 
 /// A schema in a request or a response.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
@@ -35,6 +37,38 @@ pub(crate) struct Version {
     pub version: i32,
     #[serde(flatten)]
     pub body: SchemaBody,
+}
+
+/// What the registry has about a subject.
+#[derive(Deserialize)]
+pub(crate) struct Summary {
+    pub latest: Option<Version>,
+    config: Option<BTreeMap<String, Value>>,
+}
+
+impl Summary {
+    /// The subject's own compatibility level.
+    pub fn level(&self) -> Option<String> {
+        self.config.as_ref()?.get(LEVEL)?.as_str().map(str::to_owned)
+    }
+
+    fn has_other_settings(&self) -> bool {
+        self.config.iter().flatten().any(|(name, value)| name != LEVEL && !value.is_null())
+    }
+}
+
+/// The queries that together name these subjects, apart from the rare ones that need escapes.
+fn name_queries(names: &[&str]) -> Vec<String> {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._:/".contains(&byte);
+
+    let mut queries = Vec::<String>::new();
+    for name in names.iter().filter(|name| name.bytes().all(is_plain)) {
+        match queries.last_mut().filter(|query| query.len() < MAX_QUERY_BYTES) {
+            Some(query) => query.extend(["&name=", name]),
+            None => queries.push(format!("?name={name}")),
+        }
+    }
+    queries
 }
 
 #[derive(Deserialize)]
@@ -68,14 +102,21 @@ impl Registry<'_> {
         found(call(self.0, "GET", &["subjects", subject, "versions", version], "", None).await)
     }
 
-    /// The subject's own level, and whether it has other settings.
-    pub async fn level(&self, subject: &str) -> Result<(Option<String>, bool)> {
-        let settings: Option<BTreeMap<String, Value>> =
-            found(call(self.0, "GET", &["config", subject], "", None).await)?;
-        let mut settings = settings.unwrap_or_default();
+    pub async fn summary(&self, subject: &str) -> Result<Summary> {
+        let config = found(call(self.0, "GET", &["config", subject], "", None).await)?;
+        Ok(Summary { config, latest: self.version(subject, "latest").await? })
+    }
 
-        let level = settings.remove(LEVEL).and_then(|it| it.as_str().map(str::to_owned));
-        Ok((level, settings.values().any(|value| !value.is_null())))
+    /// The summaries that Headwater's registry returns together. The others, and all of another
+    /// registry, need [`Self::summary`], which also reports any error.
+    pub async fn summaries(&self, names: &[&str]) -> BTreeMap<String, Summary> {
+        let mut summaries = BTreeMap::new();
+        for query in name_queries(names) {
+            let response = call(self.0, "GET", &["v1", "subjects"], &query, None);
+            let Ok(mut part) = response.await else { break };
+            summaries.append(&mut part);
+        }
+        summaries
     }
 
     /// Adds the changes of all subjects but those of the `owned` topics.
@@ -96,6 +137,7 @@ impl Registry<'_> {
 
         // The subjects whose declared schema is not their latest one yet.
         let mut pending = BTreeSet::new();
+        let summaries = self.summaries(&names).await;
         let mut names = &names[..];
         while !names.is_empty() {
             // A subject is read after those that it refers to.
@@ -109,7 +151,8 @@ impl Registry<'_> {
             (batch, names) = names.split_at(independent.count());
 
             let read = async |name: &&str| {
-                or_refusal(self.read(name, &definition.subjects[*name], &pending).await)
+                let subject = &definition.subjects[*name];
+                or_refusal(self.read(name, subject, &summaries, &pending).await)
             };
             let all = read_each(batch, &read).await?;
             for (&name, live) in batch.iter().zip(all) {
@@ -132,19 +175,22 @@ impl Registry<'_> {
         &self,
         name: &str,
         subject: &Subject,
+        summaries: &BTreeMap<String, Summary>,
         pending: &BTreeSet<&str>,
     ) -> Result<LiveSubject> {
-        let (compatibility, has_other_settings) = self.level(name).await?;
-        let latest = self.version(name, "latest").await?;
+        let summary = match summaries.get(name) {
+            Some(summary) => summary,
+            None => &self.summary(name).await?,
+        };
 
-        let verdict = match self.resolve(subject, pending).await? {
-            Ok(body) => self.judge(name, &body, latest.as_ref()).await?,
+        let verdict = match self.resolve(subject, summaries, pending).await? {
+            Ok(body) => self.judge(name, &body, summary.latest.as_ref()).await?,
             Err(verdict) => verdict,
         };
         Ok(LiveSubject {
-            has_versions: latest.is_some(),
-            compatibility,
-            has_other_settings,
+            has_versions: summary.latest.is_some(),
+            compatibility: summary.level(),
+            has_other_settings: summary.has_other_settings(),
             verdict,
         })
     }
@@ -153,6 +199,7 @@ impl Registry<'_> {
     async fn resolve(
         &self,
         subject: &Subject,
+        summaries: &BTreeMap<String, Summary>,
         pending: &BTreeSet<&str>,
     ) -> Result<std::result::Result<SchemaBody, SchemaVerdict>> {
         let Some(SchemaSource::Text(schema)) = &subject.schema else {
@@ -163,10 +210,13 @@ impl Registry<'_> {
         for reference in &subject.references {
             let target = &reference.subject;
             let wanted = reference.version.map_or("latest".to_owned(), |it| it.to_string());
-            let version = match (self.version(target, &wanted).await?, pending.contains(&**target))
-            {
-                (Some(found), false) => found.version,
-                (Some(found), true) if reference.version.is_some() => found.version,
+            let found = match summaries.get(target).filter(|_| reference.version.is_none()) {
+                Some(summary) => summary.latest.as_ref().map(|it| it.version),
+                None => self.version(target, &wanted).await?.map(|it| it.version),
+            };
+            let version = match (found, pending.contains(&**target)) {
+                (Some(found), false) => found,
+                (Some(found), true) if reference.version.is_some() => found,
                 (_, true) => return Ok(Err(SchemaVerdict::Unknown)),
                 (None, false) => {
                     let reason = format!("the subject {target} has no version '{wanted}'.");
@@ -228,6 +278,7 @@ impl Registry<'_> {
 
     pub async fn write(&self, definition: &Definition, change: &Change) -> Result<()> {
         let name = &*change.name;
+        let subject = || &definition.subjects[name];
         let send = async |method, path: &[&str], body: Option<Value>| {
             call::<Value>(self.0, method, path, "", body.as_ref()).await.map(drop)
         };
@@ -239,11 +290,26 @@ impl Registry<'_> {
             Action::SetCompatibility(None) => {
                 found(send("DELETE", &["config", name], None).await).map(drop)
             }
-            _ => match self.resolve(&definition.subjects[name], &BTreeSet::new()).await? {
+            _ => match self.resolve(subject(), &BTreeMap::new(), &BTreeSet::new()).await? {
                 Ok(body) => send("POST", &["subjects", name, "versions"], Some(json!(body))).await,
                 Err(SchemaVerdict::Invalid(reason)) => Err(Error::Refused(reason)),
                 Err(_) => Ok(()),
             },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn queries_are_short_and_have_only_plain_names() {
+        assert_eq!(name_queries(&["a-b", "a&b", "é", ":.x:c/d"]), ["?name=a-b&name=:.x:c/d"]);
+        assert!(name_queries(&[]).is_empty());
+
+        let queries = name_queries(&["orders-value"; 1_000]);
+        assert_eq!(queries.concat().matches("name=orders-value").count(), 1_000);
+        assert!(queries.iter().all(|it| it.starts_with('?') && it.len() < MAX_QUERY_BYTES + 20));
     }
 }
