@@ -2,7 +2,7 @@
 //! it. An importer cannot decode the bytes itself, because it may not have their schema.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use crc_fast::{CrcAlgorithm, Digest};
+use crc_fast::CrcAlgorithm;
 use data_encoding::HEXLOWER;
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
@@ -59,11 +59,8 @@ fn first_string(json: &str) -> Option<(Text<'_>, usize)> {
 /// A CRC of the exact text of the members for a key or value. While that is unchanged, an import
 /// need not compute the [`checksum`].
 pub(crate) fn text_crc(json: &str, base64: &str, checksum: &str) -> u64 {
-    let mut digest = Digest::new(CrcAlgorithm::Crc64Nvme);
-    for part in [json, "\n", base64, "\n", checksum] {
-        digest.update(part.as_bytes());
-    }
-    digest.finalize()
+    // Each call has a fixed cost that exceeds that of a short text.
+    crc_fast::checksum(CrcAlgorithm::Crc64Nvme, [json, base64, checksum].join("\n").as_bytes())
 }
 
 /// The members of an exported line for the key or value `name`, whose `bytes` read as `json`.

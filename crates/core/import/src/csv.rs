@@ -111,8 +111,10 @@ impl Rows {
             rows.push((number, vec![TableCell::default()]));
         }
 
-        let line = [line, missing_line_break(line)].concat();
-        let mut rest = line.as_str();
+        let mut rest = match missing_line_break(line) {
+            "" => line,
+            line_break => &[line, line_break].concat(),
+        };
         while !rest.is_empty() {
             let first_line = self.first_line.take().unwrap_or(number);
             let parsed = self.parser.parse(&mut rest).map_err(|error| match error {
@@ -165,10 +167,11 @@ fn table_cell(ParsedCell { text, quoting }: ParsedCell) -> TableCell {
 /// Whether a line has a quote that only a backslash escapes. In CSV, a quote after a backslash is
 /// doubled or ends its cell.
 pub(crate) fn has_escaped_quote(line: &str, delimiter: char) -> bool {
-    line.split("\\\"").skip(1).any(|rest| {
+    let is_text = |rest: &str| {
         rest.trim_start_matches(' ')
             .starts_with(|next| !['"', '\r', '\n', delimiter].contains(&next))
-    })
+    };
+    line.contains('\\') && line.split("\\\"").skip(1).any(is_text)
 }
 
 fn missing_line_break(line: &str) -> &'static str {

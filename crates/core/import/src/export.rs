@@ -84,6 +84,13 @@ pub fn may_be_long(bytes: &[u8]) -> bool {
     bytes.len() == size_of::<i64>() && bytes[0] == 0
 }
 
+/// The frame of a key or value that has a schema id. Text is ruled out by its first byte, because
+/// wording the error would cost much more.
+fn frame<'a>(header: Option<&'a [u8]>, bytes: &'a [u8]) -> Option<Frame<'a>> {
+    let is_text = header.is_none() && bytes.first().is_some_and(u8::is_ascii_graphic);
+    if is_text { None } else { Frame::read(header, bytes).ok() }
+}
+
 pub(crate) fn parse(text: &str) -> Result<Line<'_>, ErrorKind> {
     serde_json::from_str(text).map_err(|error| {
         ErrorKind::InvalidExport(match crate::kcat::record(0, text.as_bytes()) {
@@ -173,7 +180,7 @@ impl Export {
 
         let frame_of = |name: &str, bytes| {
             let header = record.headers.iter().rfind(|(other, _)| other == name);
-            Frame::read(header.and_then(|(_, value)| value.as_deref()), bytes).ok()
+            frame(header.and_then(|(_, value)| value.as_deref()), bytes)
         };
         let key_frame = record.key.as_deref().and_then(|it| frame_of(KEY_ID_HEADER, it));
         let value_frame = record.value.as_deref().and_then(|it| frame_of(VALUE_ID_HEADER, it));
@@ -307,7 +314,7 @@ impl Reader<'_> {
 
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
-            && let Ok(frame) = Frame::read(None, &stored)
+            && let Some(frame) = frame(None, &stored)
         {
             // Encode the JSON only if the user may have edited it. Otherwise it can be the hex dump
             // of a record that the export could not decode, or belong to another registry's id.
@@ -358,7 +365,7 @@ fn encoded(
     part: &'static str,
     encode: impl FnOnce(&str) -> Result<Vec<u8>, ErrorKind>,
 ) -> Result<Option<Vec<u8>>, ErrorKind> {
-    let Some(plain) = bytes.as_deref().filter(|it| Frame::read(None, it).is_err()) else {
+    let Some(plain) = bytes.as_deref().filter(|it| frame(None, it).is_none()) else {
         return Ok(bytes);
     };
     let refusal = |cause: String| ErrorKind::NotEncodable { part, cause };

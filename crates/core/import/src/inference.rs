@@ -3,11 +3,12 @@
 //! A column has numbers only if every cell is one. A number keeps all its digits, and digits that
 //! a number would lose, as in `007`, make the whole column text.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use headwater_schema::DecimalSeparator;
-use serde_json::Value;
 
+use crate::json::push_string;
 use crate::{Error, ErrorKind};
 
 /// Readers that parse JSON numbers as doubles can change a longer integer.
@@ -62,18 +63,21 @@ impl ColumnTypes {
         self.columns.get(column).map_or(ColumnType::Text, |it| it.1)
     }
 
-    pub(crate) fn json(&self, column: usize, cell: &str) -> String {
+    pub(crate) fn push_json(&self, out: &mut Vec<u8>, column: usize, cell: &str) {
         let text = cell.trim();
         let typed = match self.type_of(column) {
             ColumnType::Text => None,
-            _ if is_missing(text) => Some("null".to_owned()),
-            ColumnType::Boolean => is_boolean(text).then(|| text.to_ascii_lowercase()),
+            _ if is_missing(text) => Some("null".into()),
+            ColumnType::Boolean => is_boolean(text).then(|| text.to_ascii_lowercase().into()),
             ColumnType::Integer => number(text, self.decimal_sign),
             // A reader that infers its types from some records must find a fraction in each.
             ColumnType::Decimal => number(text, self.decimal_sign)
                 .map(|it| if is_integer(&it) { it + ".0" } else { it }),
         };
-        typed.unwrap_or_else(|| Value::from(cell).to_string())
+        match typed {
+            Some(json) => out.extend_from_slice(json.as_bytes()),
+            None => push_string(out, cell),
+        }
     }
 }
 
@@ -215,7 +219,22 @@ fn decimal_sign(evidence: &[ColumnEvidence], separator: DecimalSeparator) -> Res
 }
 
 /// A cell as a JSON number with the same digits; `None` for other text and for codes.
-fn number(text: &str, decimal_sign: char) -> Option<String> {
+fn number(text: &str, decimal_sign: char) -> Option<Cow<'_, str>> {
+    // Most cells are a word, or already are JSON.
+    if text.starts_with(|it: char| it.is_ascii_alphabetic()) {
+        return None;
+    }
+    let unsigned = text.strip_prefix('-').unwrap_or(text);
+    let (whole, rest) = unsigned.split_at(unsigned.bytes().take_while(u8::is_ascii_digit).count());
+    let is_json = (1..=MAX_INTEGER_DIGITS).contains(&whole.len())
+        && (whole.len() == 1 || !whole.starts_with('0'))
+        && (rest.is_empty()
+            || decimal_sign == '.' && rest.strip_prefix('.').is_some_and(is_digits));
+    if is_json { Some(text.into()) } else { formatted_number(text, decimal_sign).map(Cow::Owned) }
+}
+
+/// [`number`] for any signs, separators and exponents.
+fn formatted_number(text: &str, decimal_sign: char) -> Option<String> {
     let (sign, unsigned) = match (text.strip_prefix(['-', '−']), text.strip_prefix('+')) {
         (Some(rest), _) => ("-", rest),
         // Without a fraction, this may be a telephone number.
@@ -267,4 +286,24 @@ fn is_boolean(text: &str) -> bool {
 
 fn is_missing(text: &str) -> bool {
     MISSING.iter().any(|it| it.eq_ignore_ascii_case(text))
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::{Random, seeds};
+
+    use super::*;
+
+    #[test]
+    fn the_shortcuts_for_a_generated_cell_give_the_general_result() {
+        let pieces = ["0", "1", "250", "12345678", "-", "+", ".", ".", ",", "e", "x", "'", "−"];
+        for seed in seeds(5_000) {
+            let mut random = Random::new(seed);
+            let text = String::from_iter((0..random.below(6)).map(|_| *random.pick(&pieces)));
+            for sign in ['.', ','] {
+                let general = formatted_number(&text, sign);
+                assert_eq!(number(&text, sign).as_deref(), general.as_deref(), "{text} {sign}");
+            }
+        }
+    }
 }

@@ -43,6 +43,13 @@ impl Values {
 
     /// Adds an input line, and returns the JSON values that it completes.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Numbered, Error> {
+        // Most input has one value in each line.
+        if self.is_empty()
+            && let Ok(value) = serde_json::from_str::<&RawValue>(line)
+        {
+            return Ok(vec![(number, value.get().to_owned())]);
+        }
+
         // Detect a missing closing brace when the next line starts a new object, so that the error
         // is reported before the end of the input.
         let is_broken = self.depth > 0
@@ -124,7 +131,31 @@ pub fn compact(json: &str) -> String {
 /// Converts a JSON value to text: a string is unquoted, and other values keep their JSON form.
 /// Returns `None` for null.
 pub(crate) fn text_of(json: &RawValue) -> Option<String> {
-    serde_json::from_str(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()))
+    let json = json.get();
+    if !json.starts_with('"') {
+        return (json != "null").then(|| json.to_owned());
+    }
+    let parsed = || serde_json::from_str(json).unwrap_or_else(|_| json.to_owned());
+    Some(without_quoting(json).unwrap_or_else(parsed))
+}
+
+/// The text of a valid JSON string that escapes only quotes and backslashes, as one with JSON in it
+/// does. A parser needs several times as long for so many escapes.
+fn without_quoting(string: &str) -> Option<String> {
+    let mut text = Vec::with_capacity(string.len());
+    let mut bytes = string[1..string.len() - 1].bytes();
+    while let Some(byte) = bytes.next() {
+        text.push(match byte {
+            b'\\' => bytes.next().filter(|it| matches!(it, b'"' | b'\\'))?,
+            _ => byte,
+        });
+    }
+    String::from_utf8(text).ok()
+}
+
+/// Appends `text` as a JSON string.
+pub(crate) fn push_string(out: &mut Vec<u8>, text: &str) {
+    serde_json::to_writer(out, text).expect("a vector takes all bytes");
 }
 
 /// Looks up the key field in a JSON object by exact name, falling back to a case-insensitive match.
@@ -172,5 +203,24 @@ impl<'de> Visitor<'de> for Members<'de> {
             self.0.push(member);
         }
         Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::{Random, seeds};
+
+    use super::*;
+
+    #[test]
+    fn the_text_of_a_generated_string_is_what_a_parser_reads() {
+        let pieces = [r#"\""#, r"\\", r"\n", r"\/", r"\u00e9", "é", "n", " ", "null"];
+        for seed in seeds(1_000) {
+            let mut random = Random::new(seed);
+            let content = String::from_iter((0..random.below(5)).map(|_| *random.pick(&pieces)));
+            let json = RawValue::from_string(format!("\"{content}\"")).expect("it is JSON");
+            let parsed = serde_json::from_str::<String>(json.get()).ok();
+            assert_eq!(text_of(&json), parsed, "seed {seed}");
+        }
     }
 }

@@ -7,10 +7,10 @@ use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 use data_encoding::HEXLOWER;
 use headwater_csv::MAX_TITLE_ROWS;
 use headwater_schema::{DecimalSeparator, RowCell, RowEncoder};
-use serde_json::Value;
 
 use crate::error::Warnings;
 use crate::inference::{self, ColumnEvidence};
+use crate::json::push_string;
 use crate::{CellTypes, ColumnTypes, Error, ErrorKind, Format, HexCells, Options, Record, Warning};
 
 const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
@@ -279,7 +279,7 @@ impl Table {
             return Ok(Record {
                 line,
                 key,
-                value: Some(self.object(&row, &options.cell_types).into_bytes()),
+                value: Some(self.object(&row, &options.cell_types)),
                 ..Record::default()
             });
         };
@@ -315,9 +315,13 @@ impl Table {
                 warnings.add(line, Warning::NullAsEmpty);
             }
 
-            self.seen.add(cell);
+            let has_backslash = cell.text.bytes().any(|byte| byte == b'\\');
+            if has_backslash {
+                self.seen.add(cell);
+            }
             let is_of_mysql = self.seen.escaped_null && self.seen.escape;
-            if !self.may_have_escapes && (is_of_mysql || has_doubled_backslashes(&cell.text)) {
+            let is_doubled = has_backslash && has_only_doubled_backslashes(&cell.text);
+            if !self.may_have_escapes && (is_of_mysql || is_doubled) {
                 warnings.add(line, Warning::BackslashInCsv);
             }
         }
@@ -440,19 +444,37 @@ impl Table {
         Ok(key)
     }
 
-    fn object(&self, row: &[RowCell<'_>], types: &CellTypes) -> String {
-        let member = |(column, (name, cell)): (usize, (&String, &RowCell<'_>))| {
-            let value = match (*cell, types) {
-                (RowCell::Null, _) | (RowCell::Empty, CellTypes::Inferred(_)) => "null".to_owned(),
-                (RowCell::Empty, _) => Value::from("").to_string(),
-                (RowCell::Text(text), CellTypes::Inferred(types)) => types.json(column, text),
-                (RowCell::Text(text), _) => Value::from(text).to_string(),
-            };
-            (!name.is_empty() || has_text(*cell))
-                .then(|| format!("{}:{value}", Value::from(name.as_str())))
-        };
-        let members: Vec<_> = self.names.iter().zip(row).enumerate().filter_map(member).collect();
-        format!("{{{}}}", members.join(","))
+    fn object(&self, row: &[RowCell<'_>], types: &CellTypes) -> Vec<u8> {
+        // Room for a null or two quotes, the name's quotes, a colon and a comma.
+        const SYNTAX_BYTES: usize = 8;
+        let length = |cell: &RowCell<'_>| if let RowCell::Text(it) = cell { it.len() } else { 0 };
+        let members = self.names.iter().zip(row);
+        let bytes = members.clone().map(|(name, it)| name.len() + length(it) + SYNTAX_BYTES);
+
+        let mut json = Vec::with_capacity(bytes.sum::<usize>() + 2);
+        json.push(b'{');
+        for (column, (name, cell)) in members.enumerate() {
+            if name.is_empty() && !has_text(*cell) {
+                continue;
+            }
+            if json.len() > 1 {
+                json.push(b',');
+            }
+            push_string(&mut json, name);
+            json.push(b':');
+            match (*cell, types) {
+                (RowCell::Null, _) | (RowCell::Empty, CellTypes::Inferred(_)) => {
+                    json.extend_from_slice(b"null");
+                }
+                (RowCell::Empty, _) => push_string(&mut json, ""),
+                (RowCell::Text(it), CellTypes::Inferred(types)) => {
+                    types.push_json(&mut json, column, it);
+                }
+                (RowCell::Text(it), _) => push_string(&mut json, it),
+            }
+        }
+        json.push(b'}');
+        json
     }
 }
 
@@ -466,10 +488,10 @@ pub(crate) fn is_blank_row(cells: &[TableCell]) -> bool {
     cells.iter().all(|cell| cell.text.trim().is_empty())
 }
 
-/// Whether a cell has backslashes and all are doubled, as MySQL's `INTO OUTFILE` writes them. That
-/// is not so in a path such as `\\host\share`.
-fn has_doubled_backslashes(cell: &str) -> bool {
-    cell.contains('\\') && cell.split("\\\\").all(|between| !between.contains('\\'))
+/// Whether all backslashes of a cell are doubled, as MySQL's `INTO OUTFILE` writes them. That is not
+/// so in a path such as `\\host\share`.
+fn has_only_doubled_backslashes(cell: &str) -> bool {
+    cell.split("\\\\").all(|between| !between.contains('\\'))
 }
 
 fn has_text(cell: RowCell<'_>) -> bool {
