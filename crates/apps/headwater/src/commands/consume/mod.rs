@@ -112,6 +112,8 @@ const SILENCE: Duration = Duration::from_secs(1);
 /// The most lines and about the most bytes that are written at once.
 const MAX_LINES: usize = 500;
 const MAX_TEXT_BYTES: usize = 1 << 20;
+/// The most lines with `--group`, where a synced commit follows each write.
+const MAX_COMMITTED_LINES: usize = 5_000;
 /// The factor by which `--tail` widens the offset range that it reads when it has found too few
 /// records.
 const TAIL_GROWTH: i64 = 16;
@@ -342,10 +344,11 @@ impl<'a> Reader<'a> {
         // A key's records are selected before the merge, so that the timestamps of other keys do
         // not affect their order. Any other search shows its first results sooner.
         let is_of_key = self.selection.is_of_key();
+        let max_lines = self.arguments.group.as_ref().map_or(MAX_LINES, |_| MAX_COMMITTED_LINES);
         while self.left > 0 && backlog.fill(is_of_key.then_some(&mut self.selection)).await? {
             let mut lines = Lines::default();
             while self.left > 0
-                && lines.ends.len() < MAX_LINES
+                && lines.ends.len() < max_lines
                 && lines.text.len() < MAX_TEXT_BYTES
                 && let Some(shared) = backlog.pop()?
             {
@@ -418,7 +421,11 @@ impl<'a> Reader<'a> {
             let arrived = output.take_arrived();
             if let Some(group) = self.arguments.group.as_ref().filter(|_| arrived > 0) {
                 let mut offsets = Offsets::new();
-                offsets.extend(lines.next_offsets[first..first + arrived].iter().cloned());
+                for (partition, offset) in lines.next_offsets[first..first + arrived].iter().rev() {
+                    if !offsets.contains_key(partition) {
+                        offsets.insert(partition.clone(), *offset);
+                    }
+                }
                 self.clients.watch.run(commit(self.clients.admin, group, offsets)).await?;
             }
             first = next;

@@ -59,7 +59,7 @@ impl<'a> Conventions<'a> {
     ) -> Result<(), Failure> {
         let arguments = self.arguments;
         if writer.lines == 0 && !arguments.force.force {
-            writer.require_no_owner(&arguments.server).await?;
+            Box::pin(writer.require_no_owner(&arguments.server)).await?;
         }
 
         record.headers.extend_from_slice(&arguments.headers);
@@ -97,7 +97,7 @@ impl<'a> Conventions<'a> {
         };
 
         if !std::mem::replace(&mut self.has_sampled, true) {
-            self.placer = writer.key_placer().await?;
+            self.placer = Box::pin(writer.key_placer()).await?;
             self.check_key_format(key);
         }
 
@@ -111,7 +111,7 @@ impl<'a> Conventions<'a> {
             .filter(|it| it.sample().has_other_partitioner() && !writer.has_own_partitioner());
         let Some(placer) = placer else { return Ok(None) };
         if placer.needs_search(key) {
-            writer.search(placer, key).await?;
+            Box::pin(writer.search(placer, key)).await?;
         }
 
         let count = writer.current_partition_count().await?;

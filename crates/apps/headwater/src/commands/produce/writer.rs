@@ -1,9 +1,11 @@
 //! The producer of `headwater produce`, and what it needs to know of its topic.
 
 use std::cell::RefCell;
+use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::poll_immediate;
 use headwater_base::key_versions;
 use headwater_client::admin::NewTopic;
 use headwater_client::config::{ClientConfig, Properties};
@@ -85,6 +87,15 @@ impl<'a> Writer<'a> {
         Self { unit: "record", ..self }
     }
 
+    /// Runs `work` under the watchdog. Its large future is boxed, because it would otherwise be a
+    /// part of those that are created and copied for each record.
+    fn watched<T>(
+        &self,
+        work: impl Future<Output = Result<T, Failure>>,
+    ) -> impl Future<Output = Result<T, Failure>> {
+        Box::pin(self.watch.run(work))
+    }
+
     /// Runs admin requests under the watchdog.
     async fn administer<T>(
         &self,
@@ -94,7 +105,7 @@ impl<'a> Writer<'a> {
         let (config, _) = ClientConfig::from_properties(&self.given)?;
         let admin = Admin::new(&self.runtime, config);
 
-        let outcome = self.watch.run(work(&admin)).await;
+        let outcome = self.watched(work(&admin)).await;
         admin.close();
         outcome
     }
@@ -259,10 +270,8 @@ impl<'a> Writer<'a> {
     /// The topic's partition count. It is read again unless the topic is known to have `partition`.
     pub async fn partition_count(&mut self, partition: i32) -> Result<i32, Failure> {
         if partition >= self.partition_count {
-            let topic = self
-                .watch
-                .run(async { Ok(self.producer.partitions_for(self.topic).await?) })
-                .await?;
+            let topic =
+                self.watched(async { Ok(self.producer.partitions_for(self.topic).await?) }).await?;
             self.partition_count = topic.partitions.len() as i32;
             self.counted_at = self.runtime.now();
         }
@@ -290,12 +299,18 @@ impl<'a> Writer<'a> {
         if bytes + BATCH_OVERHEAD_BYTES > DEFAULT_REQUEST_BYTES
             && !self.given.contains_key(REQUEST_SIZE_KEY)
         {
-            self.adopt_topic_limit().await?;
+            Box::pin(self.adopt_topic_limit()).await?;
         }
         let kept = self.failures.clone();
         let settled = move |outcome: Result<_, Error>| kept.borrow_mut().extend(outcome.err());
-        let sent =
-            self.watch.run(async { Ok(self.producer.send_with(record, settled).await) }).await?;
+        let sent = {
+            // Only a record that waits for metadata or memory needs the watchdog.
+            let mut sending = pin!(self.producer.send_with(record, settled));
+            match poll_immediate(&mut sending).await {
+                Some(sent) => sent,
+                None => self.watched(async { Ok(sending.await) }).await?,
+            }
+        };
         match sent {
             Err(error) if error.kind() == ErrorKind::RecordTooLarge => {
                 let problem = format!(
@@ -317,7 +332,7 @@ impl<'a> Writer<'a> {
             self.producer.flush().await;
             Ok(())
         };
-        self.watch.run(flushed).await?;
+        self.watched(flushed).await?;
         self.check()
     }
 
