@@ -9,7 +9,7 @@ use headwater_serdes::{
     RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType, Version, id_header,
 };
 use serde::Serialize;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
@@ -198,6 +198,15 @@ pub(crate) fn from_base64(name: &str, text: &str) -> Result<Vec<u8>> {
 /// same bytes and go to the same partition. Unlike parsing and reserializing, this preserves member
 /// order and all digits of numbers.
 fn compact(json: &str) -> Result<Vec<u8>> {
+    if !json.contains('\\') {
+        let (mut out, mut is_in_string) = (json.as_bytes().to_vec(), false);
+        out.retain(|byte| {
+            is_in_string ^= *byte == b'"';
+            is_in_string || !byte.is_ascii_whitespace()
+        });
+        return Ok(out);
+    }
+
     let mut out = Vec::with_capacity(json.len());
     let mut rest = json;
     loop {
@@ -236,7 +245,10 @@ impl Deserializer {
             return Ok(None);
         };
         let json = match self {
-            Deserializer::Binary => to_raw_value(&BASE64_STANDARD.encode(bytes)),
+            // Base64 needs no escapes.
+            Deserializer::Binary => {
+                RawValue::from_string(["\"", &BASE64_STANDARD.encode(bytes), "\""].concat())
+            }
             Deserializer::Json => serde_json::from_slice(bytes),
             Deserializer::Schema(registry, avro_style) => {
                 let options = JsonOptions { avro_style: *avro_style, ..json_options() };
