@@ -155,10 +155,14 @@ impl HttpApi {
     /// Builds one HTTP request from the leading records that can be sent together. Returns `None`
     /// if the first record is to be skipped, and an error if it is invalid.
     fn batch(&self, records: &[SinkRecord]) -> Result<Option<Batch>> {
-        let Some((head, first)) = self.request(&records[0])? else { return Ok(None) };
+        if self.skips(&records[0])? {
+            return Ok(None);
+        }
+        let head = self.settings.head(&records[0])?;
         if head.method == Method::DELETE {
             return Ok(Some(Batch { head, body: Vec::new(), count: 1 }));
         }
+        let first = self.settings.part(&records[0].record.value)?;
         let mut bytes = first.len();
         let mut parts = vec![first];
         let mut count = 1;
@@ -166,9 +170,10 @@ impl HttpApi {
             && parts.len() < self.settings.max_records
             && bytes < MAX_BATCH_BYTES
         {
-            match self.request(&records[count]) {
-                Ok(None) => {}
-                Ok(Some((next, part))) if next == head => {
+            let source = &records[count];
+            match self.skips(source) {
+                Ok(true) => {}
+                Ok(false) if let Some(part) = self.further_part(&head, source) => {
                     bytes += part.len();
                     parts.push(part);
                 }
@@ -179,19 +184,28 @@ impl HttpApi {
         Ok(Some(Batch { head, body: self.settings.body(parts.iter().map(Vec::as_slice)), count }))
     }
 
-    fn request(&self, source: &SinkRecord) -> Result<Option<(Head, Vec<u8>)>> {
+    /// The part of a valid record that can join a request with `head`, which is no DELETE.
+    fn further_part(&self, head: &Head, source: &SinkRecord) -> Option<Vec<u8>> {
+        let has_head = match self.settings.has_variables {
+            true => self.settings.head(source).is_ok_and(|own| own == *head),
+            false => !source.record.is_tombstone(),
+        };
+        has_head.then(|| self.settings.part(&source.record.value).ok()).flatten()
+    }
+
+    fn skips(&self, source: &SinkRecord) -> Result<bool> {
         match (source.record.is_tombstone(), self.settings.on_null) {
-            (true, OnNull::Ignore) => Ok(None),
+            (true, OnNull::Ignore) => Ok(true),
             (true, OnNull::Log) => {
                 // One warning for the topic, so that tombstones do not displace the warnings about
                 // refused records.
                 self.context.warn(format!("Tombstones of {} are skipped.", source.partition.topic));
-                Ok(None)
+                Ok(true)
             }
             (true, OnNull::Fail) => {
                 Err(ConnectError::data("The value is null, and behavior.on.null.values is fail"))
             }
-            _ => self.settings.request(source).map(Some),
+            _ => Ok(false),
         }
     }
 

@@ -167,22 +167,25 @@ impl Settings {
         })
     }
 
-    /// Builds the HTTP method, URL and headers for a record, and the record's part of the request
-    /// body. An error means that the record is invalid.
-    pub(super) fn request(&self, source: &SinkRecord) -> Result<(Head, Vec<u8>)> {
+    /// Builds the HTTP method, URL and headers for a record. An error means that it is invalid.
+    pub(super) fn head(&self, source: &SinkRecord) -> Result<Head> {
         let variables = |name: &str| variable(source, name);
         let url = self.url.render(&variables)?;
         let mut headers = self.headers.render(&variables)?;
         if source.record.is_tombstone() {
-            return Ok((Head { method: Method::DELETE, url, headers }, Vec::new()));
+            return Ok(Head { method: Method::DELETE, url, headers });
         }
         let content_type =
             if self.is_json { "application/json" } else { "text/plain; charset=UTF-8" };
         headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
-        Ok((Head { method: self.method.clone(), url, headers }, self.part(&source.record.value)?))
+        Ok(Head { method: self.method.clone(), url, headers })
     }
 
-    fn part(&self, SchemaAndValue { schema, value }: &SchemaAndValue) -> Result<Vec<u8>> {
+    /// A value as its part of the request body. An error means that the record is invalid.
+    pub(super) fn part(
+        &self,
+        SchemaAndValue { schema, value }: &SchemaAndValue,
+    ) -> Result<Vec<u8>> {
         let bytes = match value {
             Value::String(text) => Some(text.as_bytes()),
             Value::Bytes(bytes) => Some(bytes.as_slice()),

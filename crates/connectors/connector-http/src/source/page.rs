@@ -200,15 +200,20 @@ fn chain<'a>(
         scalar(item, pointer)?
             .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
     };
-    let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
+    // Only the offsets at the ends of the page matter, and each costs a parse of its record.
+    let count_equal = |items: &mut dyn Iterator<Item = &&str>, wanted: &str| {
+        let offsets = items.map(offset_of);
+        let mut equal = offsets.take_while(|it| it.as_ref().map_or(true, |it| it == wanted));
+        equal.try_fold(0, |count, offset| offset.map(|_| count + 1))
+    };
 
     // Drop the records at the start of the page that were already delivered. An API whose lower
     // bound is inclusive returns the records at the requested offset again.
-    let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
+    let repeated: usize = count_equal(&mut items.iter(), &position.offset)?;
     let mut new = position.seen.unseen(&items[..repeated], key_pointer);
     new.extend(&items[repeated..]);
 
-    let Some(last) = offsets.last().filter(|_| !new.is_empty()) else {
+    let Some(last) = items.last().filter(|_| !new.is_empty()) else {
         if repeated > 1 && repeated >= position.page_size {
             warnings.push(format!(
                 "All {repeated} records of a response have the offset {}. If that is a full page, \
@@ -219,12 +224,10 @@ fn chain<'a>(
         return Ok((new, position.clone()));
     };
 
-    let ties = offsets.iter().rev().take_while(|it| *it == last).count();
+    let offset = offset_of(last)?;
+    let ties = count_equal(&mut items.iter().rev(), &offset)?;
     let seen = SeenRecords::of(&items[items.len() - ties..], key_pointer);
-    Ok((
-        new,
-        Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) },
-    ))
+    Ok((new, Position { offset, seen, page_size: position.page_size.max(items.len()) }))
 }
 
 /// Splits a JSON array into its elements. Any other value is one item, except `null` and `{}`,
