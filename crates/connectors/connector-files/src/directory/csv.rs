@@ -1,6 +1,7 @@
 //! Reads CSV files with a header row. All cells are strings; types are not inferred, because values
 //! such as `01/02` or `007` are ambiguous.
 
+use std::collections::BTreeMap;
 use std::io;
 
 use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
@@ -12,13 +13,25 @@ use super::upload::Upload;
 use crate::lines::MAX_LINE_BYTES;
 
 const MAX_COLUMNS: usize = 16_384;
+const MAX_PARSERS: usize = 8;
 
-/// Splits lines into cells. A quoted cell may span lines.
-pub(super) struct Rows(RowParser);
+/// Splits lines into cells. A quoted cell may span lines. It keeps a parser for each dialect,
+/// because building one costs more than reading a small file.
+#[derive(Default)]
+pub(super) struct Rows(BTreeMap<(char, bool), RowParser>);
 
 impl Rows {
-    pub fn new(dialect: Dialect) -> Self {
-        Self(RowParser::new(dialect, MAX_LINE_BYTES))
+    /// A parser at the beginning of a row.
+    fn parser(&mut self, dialect: Dialect) -> &mut RowParser {
+        if self.0.len() > MAX_PARSERS {
+            self.0.clear();
+        }
+        let entry = self.0.entry((dialect.delimiter, dialect.skips_spaces));
+        let parser = entry.or_insert_with(|| RowParser::new(dialect, MAX_LINE_BYTES));
+        if parser.is_in_row() {
+            parser.reset();
+        }
+        parser
     }
 
     /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row
@@ -26,18 +39,18 @@ impl Rows {
     pub fn next(
         &mut self,
         file: &mut TextFile<'_>,
+        dialect: Dialect,
     ) -> io::Result<Option<Result<Vec<ParsedCell>, RowError>>> {
         let first_line = file.line_number + 1;
+        let parser = self.parser(dialect);
 
         let cells = loop {
             let parsed = match file.next()? {
-                Some("") if !self.0.is_in_row() => break Vec::new(),
-                Some(mut line) => self.0.parse(&mut line).and_then(|_| self.0.parse(&mut "\n")),
+                Some("") if !parser.is_in_row() => break Vec::new(),
+                Some(mut line) => parser.parse(&mut line).and_then(|_| parser.parse(&mut "\n")),
                 None => {
                     let problem = RowError::UnclosedQuote { last_line: file.line_number };
-                    let is_unclosed = self.0.is_in_row() && file.upload == Upload::Finished;
-                    // The file has ended, so the next call must not report the row again.
-                    self.0.reset();
+                    let is_unclosed = parser.is_in_row() && file.upload == Upload::Finished;
                     return Ok(is_unclosed.then_some(Err(problem)));
                 }
             };

@@ -38,9 +38,18 @@ pub(super) struct Reader<'a> {
     pub context: &'a Context,
 }
 
+/// What the files of a directory share.
+#[derive(Default)]
+pub(super) struct Shared {
+    rows: Rows,
+    /// The schema of the last CSV header. Files with the same header share it, because converters
+    /// cache by schema identity.
+    schema: Option<Schema>,
+}
+
 enum Format {
     JsonLines,
-    Csv(Box<Rows>, Header),
+    Csv(Dialect, Header),
 }
 
 /// The line number at which a row starts, and its parsed value or an error. A blank row has a null
@@ -51,7 +60,7 @@ impl Reader<'_> {
     /// Reads the next batch of rows; the cursor is unchanged if there are none. An invalid row ends
     /// the batch and fails the next call. A data error means that the rest of the file cannot be
     /// read.
-    pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
+    pub fn read(&self, mut stored: Cursor, shared: &mut Shared) -> Result<Batch> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0, bytes: 0 };
         let failed = |error| self.read_error(error);
 
@@ -67,7 +76,7 @@ impl Reader<'_> {
 
         let mut text = TextFile::open(self.file, length, self.settings.charset.0, self.upload)
             .map_err(failed)?;
-        let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
+        let Some(format) = self.format(&mut text, shared)? else { return Ok(batch) };
 
         if !is_same {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
@@ -82,7 +91,7 @@ impl Reader<'_> {
             && batch.records.len() < self.max_records
             && end.position < start.position + BATCH_BYTES
         {
-            let (line, value) = match format.next_row(&mut text) {
+            let (line, value) = match format.next_row(&mut text, &mut shared.rows) {
                 Ok(Some(row)) => row,
                 Err(error) if end == start => return Err(failed(error)),
                 _ => break,
@@ -161,7 +170,7 @@ impl Reader<'_> {
     fn format(
         &self,
         text: &mut TextFile<'_>,
-        shared_schema: &mut Option<Schema>,
+        Shared { rows, schema }: &mut Shared,
     ) -> Result<Option<Format>> {
         let failed = |error| self.read_error(error);
         let mut separator = self.settings.separator.map(|separator| char::from(separator.0));
@@ -194,20 +203,24 @@ impl Reader<'_> {
             }
 
             let is_detected = separator.is_none();
-            let separator =
-                separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
-            let mut rows = Box::new(Rows::new(Dialect::of_header(&line, separator)));
+            let separator = separator
+                .map_or_else(|| header_delimiter(text, rows, guess), Ok)
+                .map_err(failed)?;
+            let dialect = Dialect::of_header(&line, separator);
 
-            let Some(mut names) = rows.next(text).map_err(failed)? else { return Ok(None) };
+            let Some(mut names) = rows.next(text, dialect).map_err(failed)? else {
+                return Ok(None);
+            };
             if is_detected
                 && names.as_ref().is_ok_and(|names| used(names).len() == 1)
-                && let Some(line) = first_line_with_delimiter(text, separator).map_err(failed)?
+                && let Some(line) =
+                    first_line_with_delimiter(text, rows, separator).map_err(failed)?
             {
                 names = Err(RowError::Title { line });
             }
-            let header = names.and_then(|names| Header::new(&names, before.1 + 1, shared_schema));
+            let header = names.and_then(|names| Header::new(&names, before.1 + 1, schema));
             return Ok(Some(Format::Csv(
-                rows,
+                dialect,
                 header.map_err(|problem| self.bad_line(before.1 + 1, problem))?,
             )));
         }
@@ -228,9 +241,9 @@ impl Reader<'_> {
 
 /// Detects the delimiter in all lines of the header row, and returns to the start of that row.
 /// `guess` is from its first line.
-fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
+fn header_delimiter(text: &mut TextFile<'_>, rows: &mut Rows, guess: char) -> io::Result<char> {
     let start = place(text);
-    Rows::new(Dialect::new(guess)).next(text)?;
+    rows.next(text, Dialect::new(guess))?;
     let last_line = text.line_number;
     text.seek(start.position, start.lines)?;
     let mut header = String::new();
@@ -243,13 +256,16 @@ fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
 
 /// Looks below a header row of one column, which was read with `separator`, for a row with any
 /// delimiter. Returns to the first row.
-fn first_line_with_delimiter(text: &mut TextFile<'_>, separator: char) -> io::Result<Option<u64>> {
+fn first_line_with_delimiter(
+    text: &mut TextFile<'_>,
+    rows: &mut Rows,
+    separator: char,
+) -> io::Result<Option<u64>> {
     let start = place(text);
-    let mut rows = Rows::new(Dialect::new(separator));
     let mut found = None;
     while found.is_none() && text.line_number < start.lines + MAX_TITLE_ROWS {
         // An error is reported when its row is read.
-        let Ok(Some(row)) = rows.next(text) else { break };
+        let Ok(Some(row)) = rows.next(text, Dialect::new(separator)) else { break };
         let has_delimiter = match row.as_deref() {
             Ok([only]) => only.quoting == Quoting::Bare && only.text.contains(DELIMITERS),
             Ok(cells) => used(cells).len() > 1,
@@ -267,11 +283,11 @@ fn place(text: &TextFile<'_>) -> Place {
 }
 
 impl Format {
-    fn next_row(&mut self, text: &mut TextFile<'_>) -> io::Result<Option<Row>> {
+    fn next_row(&self, text: &mut TextFile<'_>, rows: &mut Rows) -> io::Result<Option<Row>> {
         let line = text.line_number + 1;
         let value = match self {
-            Self::Csv(rows, header) => {
-                rows.next(text)?.map(|cells| cells.and_then(|cells| header.value(&cells)))
+            Self::Csv(dialect, header) => {
+                rows.next(text, *dialect)?.map(|cells| cells.and_then(|cells| header.value(&cells)))
             }
             Self::JsonLines => text.next()?.map(json_object).filter(|object| {
                 object.as_ref().is_ok_and(|it| !it.value.is_null()) || !text.line_may_grow()

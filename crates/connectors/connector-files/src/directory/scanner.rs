@@ -5,12 +5,12 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ErrorKind, Schema};
+use headwater_connect_data::ErrorKind;
 use headwater_connector_api::{Context, Fields, Progress, Result, SourceBatch, SourceOffsets};
 
 use super::Settings;
 use super::cursor::{Cursor, FileStamp};
-use super::reader::Reader;
+use super::reader::{Reader, Shared};
 use super::upload::Upload;
 use crate::files::{self, BATCH_BYTES, io_error};
 
@@ -30,9 +30,7 @@ pub(super) struct Scanner {
     finished: HashMap<String, (u64, FileStamp)>,
     /// When each large file that has changed may next be compared in full.
     next_comparisons: HashMap<String, Instant>,
-    /// The schema of the last CSV header. Files with the same header share it, because converters
-    /// cache by schema identity.
-    schema: Option<Schema>,
+    shared: Shared,
     skipped_rows: i64,
     /// The progress status to report if the current scan is waiting for a file's last row to be
     /// completed.
@@ -49,7 +47,7 @@ impl Scanner {
             last_scan: None,
             finished: HashMap::new(),
             next_comparisons: HashMap::new(),
-            schema: None,
+            shared: Shared::default(),
             skipped_rows: 0,
             waiting: None,
         }
@@ -122,6 +120,13 @@ impl Scanner {
         Ok(())
     }
 
+    /// Leaves a file alone until a scan finds that it has changed.
+    fn finish(&mut self, name: &str, stamp: (u64, FileStamp), cursor: Cursor) {
+        tracing::info!(file = name, lines = cursor.next.lines, "read a file to its end");
+        self.finished.insert(name.to_owned(), stamp);
+        self.pending.remove(name);
+    }
+
     /// Adds a file's next rows to `batch`, and returns their length. `None` if it has nothing new.
     fn read(&mut self, name: &str, path: &Path, batch: &mut SourceBatch) -> Result<Option<u64>> {
         let Some((file, metadata)) = files::open(path).map_err(io_error("read", name))? else {
@@ -150,7 +155,7 @@ impl Scanner {
             context: &self.context,
         };
         let stamp = (metadata.len(), FileStamp::of(&metadata));
-        let rows = match reader.read(stored, &mut self.schema) {
+        let rows = match reader.read(stored, &mut self.shared) {
             Err(error) if self.settings.skips_bad_rows() && error.kind() == ErrorKind::Data => {
                 self.context.warn(format!("{name} is skipped until it changes. {error}"));
                 self.context.add_to_gauge("skipped_files", 1);
@@ -168,18 +173,21 @@ impl Scanner {
             self.skipped_rows += rows.skipped;
             self.context.set_gauge("skipped_rows", self.skipped_rows);
         }
+        let is_at_end = !postpones_comparison && rows.cursor.next.position == metadata.len();
         if rows.cursor != stored {
             batch.records.extend(rows.records);
             batch.offsets.set(partition.clone(), rows.cursor.to_offset());
             self.offsets.set(partition, rows.cursor.to_offset());
+            if is_at_end {
+                self.finish(name, stamp, rows.cursor);
+            }
             return Ok(Some(rows.bytes));
         }
 
         if postpones_comparison {
             // The file is not finished, so each scan returns to it until it has been compared.
-        } else if upload == Upload::Finished || stored.next.position == metadata.len() {
-            tracing::info!(file = name, lines = stored.next.lines, "read a file to its end");
-            self.finished.insert(name.to_owned(), stamp);
+        } else if upload == Upload::Finished || is_at_end {
+            self.finish(name, stamp, stored);
         } else if upload == Upload::Stalled {
             self.context.warn(format!(
                 "The last row of {name} is not read until its line ends, because its upload may \

@@ -372,6 +372,18 @@ async fn a_tolerated_bad_file_does_not_stop_the_directory() {
 }
 
 #[tokio::test]
+async fn an_open_quote_or_another_dialect_does_not_affect_the_next_file() {
+    let scratch = TestDirectory::new();
+    let files = ["a,b\n1,\"2\n", "a,b\n3, 4\n", "a;b\n5;6,7\n", "a, b\n8, \"9,0\"\n"];
+    for (number, text) in files.into_iter().enumerate() {
+        scratch.append(&format!("{number}.csv"), text);
+    }
+    let (mut task, _) = start(&scratch, &[("errors.tolerance", "all")]).await;
+    let rows = ["Struct{a=3,b= 4}", "Struct{a=5,b=6,7}", "Struct{a=8,b=9,0}"];
+    assert_eq!(drain(&mut task).await, rows);
+}
+
+#[tokio::test]
 async fn a_stalled_upload_gives_no_incomplete_row() {
     for (name, head, rest, expected) in [
         ("a.csv", "a,b\n2,12", "500\n", "Struct{a=2,b=12500}"),
