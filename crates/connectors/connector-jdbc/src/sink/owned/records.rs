@@ -1,5 +1,6 @@
 //! Gives records the column names of an owned table, and also its types if those are declared.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
 use headwater_change_events::{Adjustment, column_names};
@@ -170,14 +171,17 @@ impl Projection {
 
         // Every column would be NULL, because the fields are inside the payload.
         let is_declared = |name: &str| self.fields.iter().any(|it| it.eq_ignore_ascii_case(name));
-        let has_undeclared = |name: &str| member(&members, name).is_some() && !is_declared(name);
-        if members.len() == 2 && has_undeclared("schema") && member(&members, "payload").is_some() {
+        let has_undeclared = |name: &str| members.get(name).is_some() && !is_declared(name);
+        if members.iter().count() == 2
+            && has_undeclared("schema")
+            && members.get("payload").is_some()
+        {
             return Err(ConnectError::data(
                 "The record has Connect's JSON envelope. Create the sink from a materialized view.",
             ));
         }
 
-        self.build(self.fields.iter().map(|field| member(&members, field)))
+        self.build(self.fields.iter().map(|field| members.get(field)))
     }
 
     fn build<'a>(
@@ -203,38 +207,46 @@ enum Input<'a> {
     Json(&'a str),
 }
 
-/// Finds a member as SQL does: by its exact name, or else ignoring case.
-fn member<'a>(members: &[(String, Input<'a>)], wanted: &str) -> Option<Input<'a>> {
-    let exact = members.iter().find(|(name, _)| name == wanted);
-    let similar = || members.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
-    exact.or_else(similar).map(|(_, input)| *input)
+/// The members of a JSON object, a struct or a map.
+enum Object<'a> {
+    Json(Members<'a>),
+    Values(Vec<(&'a str, Input<'a>)>),
 }
 
-impl Input<'_> {
-    fn members(self) -> Option<Vec<(String, Self)>> {
+impl<'a> Object<'a> {
+    fn iter(&self) -> impl Iterator<Item = (&str, Input<'a>)> {
+        let (json, values) = match self {
+            Self::Json(members) => (Some(members.iter()), &[][..]),
+            Self::Values(values) => (None, &values[..]),
+        };
+        let json = json.into_iter().flatten().map(|(name, text)| (name, Input::Json(text)));
+        json.chain(values.iter().map(|(name, input)| (&**name, *input)))
+    }
+
+    /// Finds a member as SQL does: by its exact name, or else ignoring case.
+    fn get(&self, wanted: &str) -> Option<Input<'a>> {
+        let exact = self.iter().find(|(name, _)| *name == wanted);
+        let similar = || self.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+        exact.or_else(similar).map(|(_, input)| input)
+    }
+}
+
+impl<'a> Input<'a> {
+    fn members(self) -> Option<Object<'a>> {
         match self {
-            Self::Json(text) => {
-                let members = Members::parse(text).ok()??;
-                Some(
-                    members
-                        .iter()
-                        .map(|(name, text)| (name.to_owned(), Self::Json(text)))
-                        .collect(),
-                )
-            }
+            Self::Json(text) => Members::parse(text).ok()?.map(Object::Json),
             Self::Value(Value::Struct(fields), _) => {
-                Some(Vec::from_iter(fields.iter().map(|(it, value)| {
-                    (it.name.to_string(), Self::Value(value, Some(&it.schema)))
-                })))
+                let members = fields
+                    .iter()
+                    .map(|(it, value)| (&*it.name, Self::Value(value, Some(&it.schema))));
+                Some(Object::Values(members.collect()))
             }
             Self::Value(Value::Map(entries), schema) => {
                 let schema = schema.and_then(Schema::value_schema);
-                entries
+                let members = entries
                     .iter()
-                    .map(|(key, value)| {
-                        Some((key.as_str()?.to_owned(), Self::Value(value, schema)))
-                    })
-                    .collect()
+                    .map(|(key, value)| Some((key.as_str()?, Self::Value(value, schema))));
+                members.collect::<Option<_>>().map(Object::Values)
             }
             Self::Value(..) => None,
         }
@@ -263,30 +275,40 @@ impl Input<'_> {
                 items.collect::<Option<_>>().map(Value::Array)
             }
             (_, SchemaType::Map) => {
-                let entry = |(key, it): (String, Self)| {
+                let entry = |(key, it): (&str, Self)| {
                     Some((key.into(), it.convert(target.value_schema()?)?))
                 };
-                self.members()?.into_iter().map(entry).collect::<Option<_>>().map(Value::map)
+                self.members()?.iter().map(entry).collect::<Option<_>>().map(Value::map)
             }
             (_, SchemaType::Struct) => {
                 let members = self.members()?;
                 let values = target.fields().iter().map(|Field { name, schema }| {
-                    member(&members, name).map_or(Some(Value::Null), |it| it.convert(schema))
+                    members.get(name).map_or(Some(Value::Null), |it| it.convert(schema))
                 });
                 Some(Struct::from_values(target.clone(), values.collect::<Option<_>>()?).into())
             }
             (Self::Json(text), SchemaType::Bytes) if target.logical().is_none() => {
                 json::read(text, Some(target), Options::default()).ok()
             }
-            (Self::Json(text), _) => {
-                let text = serde_json::from_str(text).unwrap_or_else(|_| text.to_owned());
-                scalar(&text.into(), LogicalType::Plain, target)
-            }
+            (Self::Json(text), _) => scalar(&unquoted(text), LogicalType::Plain, target),
             (Self::Value(value, schema), _) => {
                 scalar(value, schema.map_or(LogicalType::Plain, LogicalType::of), target)
             }
         }
     }
+}
+
+/// The content of a JSON string, and any other text as it is.
+fn unquoted(json: &str) -> Value {
+    // A parser's error would cost more than the conversion of a number.
+    if !json.trim_start().starts_with('"') {
+        return json.into();
+    }
+    let parsed = match json.contains('\\') {
+        true => serde_json::from_str::<String>(json).map(Value::from),
+        false => serde_json::from_str::<&str>(json).map(Value::from),
+    };
+    parsed.unwrap_or_else(|_| json.into())
 }
 
 fn scalar(value: &Value, meaning: LogicalType, target: &Schema) -> Option<Value> {
@@ -311,7 +333,7 @@ fn scalar(value: &Value, meaning: LogicalType, target: &Schema) -> Option<Value>
         (_, SchemaType::Int32) => Value::Int32(text(value)?.parse().ok()?),
         (_, SchemaType::Int64) => Value::Int64(text(value)?.parse().ok()?),
         (_, SchemaType::Float64) => Value::Float64(text(value)?.parse().ok()?),
-        (_, SchemaType::String) => text(value)?.into(),
+        (_, SchemaType::String) => Value::from(&*text(value)?),
         _ => return None,
     })
 }
@@ -336,9 +358,9 @@ fn nanos(value: &Value, meaning: LogicalType, default_unit: Nanos) -> Option<Nan
     }
 }
 
-fn text(value: &Value) -> Option<String> {
-    Some(match (value, value.get("value"), value.get("scale")) {
-        (Value::String(text), ..) => text.to_string(),
+fn text(value: &Value) -> Option<Cow<'_, str>> {
+    Some(Cow::Owned(match (value, value.get("value"), value.get("scale")) {
+        (Value::String(text), ..) => return Some(Cow::Borrowed(text)),
         (Value::Boolean(flag), ..) => flag.to_string(),
         (Value::Float32(number), ..) => number.to_string(),
         (Value::Float64(number), ..) => number.to_string(),
@@ -348,5 +370,35 @@ fn text(value: &Value) -> Option<String> {
             decimal_from_bytes(bytes, *scale).to_string()
         }
         _ => value.as_i64()?.to_string(),
-    })
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_members_get_the_types_of_their_columns() {
+        let columns = [
+            ("ID", SchemaType::Int64, Value::Int64(9_007_199_254_740_993)),
+            ("quoted", SchemaType::Int32, Value::Int32(7)),
+            ("plain", SchemaType::String, "é".into()),
+            ("escaped", SchemaType::String, "a\"\n".into()),
+            ("number", SchemaType::String, "1.50".into()),
+            ("absent", SchemaType::Boolean, Value::Null),
+        ];
+        let fields = columns
+            .iter()
+            .map(|(name, kind, _)| Field { name: (*name).into(), schema: Schema::optional(*kind) });
+        let projection = Projection {
+            schema: SchemaBuilder::structure().fields(fields).build(),
+            fields: columns.iter().map(|it| it.0.to_owned()).collect(),
+        };
+
+        let json = r#"{"id": 9007199254740993, "quoted": "7", "PLAIN": "x", "plain": "é",
+                       "escaped": "a\"\n", "number": 1.50}"#;
+        let row = projection.read(Input::Json(json)).expect("the members fit");
+        assert_eq!(row.value.as_struct().expect("a row").values(), columns.map(|it| it.2));
+        assert!(projection.read(Input::Json(r#"{"id": "x"}"#)).is_err());
+    }
 }
