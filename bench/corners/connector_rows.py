@@ -7,13 +7,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from harness.results import must
 from inputs import write_lines
 from measuring import Job, Row, Shell, Site
-from record_rows import CREATE, KCAT_READS, KCAT_WRITES, ORDER
-from service_rows import POSTGRESQL_READS, DuckDb
+from record_rows import CONVERTS_CSV, CREATE, KCAT, KCAT_READS, KCAT_WRITES, ORDER
+from service_rows import DuckDb
 
 TEXT = {"key.converter": "StringConverter", "value.converter": "StringConverter"}
 JSON = TEXT | {"value.converter": "JsonConverter", "value.converter.schemas.enable": "false"}
 PAGE_RECORDS = 1_000
 TABLE = 'psql $DATABASE -c "CREATE TABLE $NEW (LIKE purchases INCLUDING ALL)"'
+UPSERT = ("psql $DATABASE -c 'CREATE TEMP TABLE staged (LIKE purchases)' -c '\\copy staged FROM orders.csv CSV HEADER' "
+          '-c "INSERT INTO $NEW TABLE staged ON CONFLICT (id) DO UPDATE SET note = excluded.note"')
 
 
 def connect(site: Site, settings: Mapping[str, str], found: Callable[[], int], expected: int) -> None:
@@ -122,7 +124,8 @@ def lake_rows(site: Site) -> int:
 
 def inserted_rows(site: Site) -> int:
     """From PostgreSQL's statistics, because counting the rows again and again would cost more than writing them."""
-    return int(site.database.sql(site.expand("SELECT COALESCE(SUM(n_tup_ins), 0) FROM pg_stat_user_tables WHERE relname = '$NEW'"))[0][0])
+    with site.untimed():
+        return int(site.database.sql(site.expand("SELECT COALESCE(SUM(n_tup_ins), 0) FROM pg_stat_user_tables WHERE relname = '$NEW'"))[0][0])
 
 
 def captured_rows(site: Site) -> int:
@@ -137,7 +140,7 @@ def captured_rows(site: Site) -> int:
 ROWS = [
     Row("File source", file_source, KCAT_WRITES),
     Row("File sink", file_sink, KCAT_READS),
-    Row("Directory source, one CSV file", directory_source(lambda site: int(site.variables["N"])), KCAT_WRITES),
+    Row("Directory source, one CSV file", directory_source(lambda site: int(site.variables["N"])), CONVERTS_CSV),
     Row("Directory source, files of two rows", directory_source(lambda site: 2 * site.count(100), 2), ("one file", directory_source(lambda site: 2 * site.count(100)))),
     Row("HTTP sink", http_sink, KCAT_READS),
     Row("HTTP source", http_source, KCAT_WRITES),
@@ -145,7 +148,8 @@ ROWS = [
                                         "DROP SINK IF EXISTS $NEW DELETE TABLE;", lake_rows),
         ("DuckDB to Parquet", DuckDb("COPY order_stream TO '$FILE' (FORMAT parquet, COMPRESSION zstd)", "$N"))),
     Row("Sink into PostgreSQL", statement("CREATE SINK $NEW FROM order_table INTO '$DATABASE' TABLE $NEW;", "DROP SINK IF EXISTS $NEW DELETE TABLE;", inserted_rows),
-        ("COPY", Shell("psql $DATABASE -c \"\\copy $NEW FROM orders.csv CSV HEADER\"", "COPY $N", before=TABLE))),
+        ("COPY and upsert", Shell(UPSERT, "INSERT 0 $N", before=TABLE))),
     Row("Source from PostgreSQL", statement("CREATE SOURCE of_$NEW FROM '$DATABASE' FOR TABLES ($NEW);", "DROP SOURCE IF EXISTS of_$NEW DELETE TOPICS;", captured_rows,
-                                            f'{TABLE}; psql $DATABASE -c "INSERT INTO $NEW TABLE purchases"'), POSTGRESQL_READS),
+                                            f'{TABLE}; psql $DATABASE -c "INSERT INTO $NEW TABLE purchases"'),
+        ("psql and kcat", Shell(f"psql -At $DATABASE -c 'SELECT to_json(purchases) FROM purchases' | {KCAT} -P -t $NEW", writes="$N", before=CREATE))),
 ]

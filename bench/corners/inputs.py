@@ -76,7 +76,7 @@ class RecordSite(Site):
 
         self.sh("headwater produce avro --schema order.avsc <orders.jsonl; for it in orders avro; do headwater consume $it --export >$it.export; done")
         self.variables["PARTITION"] = str(json.loads(self.sh("headwater consume orders --key k0 -n 1 --format json").read_text())["partition"])
-        self.sh(f"psql $DATABASE -c 'CREATE TABLE purchases ({COLUMNS}, PRIMARY KEY (id))' -c '\\copy purchases FROM orders.csv CSV HEADER'")
+        self.sh(f"psql $DATABASE -c 'CREATE TABLE purchases ({COLUMNS}, PRIMARY KEY (id))' -c '\\copy purchases FROM orders.csv CSV HEADER' -c 'VACUUM ANALYZE'")
 
         columns = COLUMNS.replace(" PRECISION", "")
         self.sql(f"CREATE STREAM order_stream (k STRING KEY, {columns}) WITH (KAFKA_TOPIC='orders', VALUE_FORMAT='JSON');"

@@ -25,6 +25,8 @@ from harness.results import eventually, must
 FACTOR = 100
 PARTITIONS = 12
 POLL_S = 0.2
+# Before a job, the servers get this many intervals to finish what the last one has left, such as the deletion of its topic.
+SETTLING_INTERVALS, SETTLING_S, BUSY_SHARE = 40, 0.05, 0.1
 
 Job = Callable[[Any], None]
 
@@ -69,10 +71,14 @@ class Site:
             Path(name, "bin/headwater").symlink_to(Path(HEADWATER).resolve())
             Path(name, "bin/psql").symlink_to(database.program("psql"))
 
+            database.sql("ALTER SYSTEM SET autovacuum = off")
+            database.sql("SELECT pg_reload_conf()")
+
             port = free_port()
             node.url = f"http://{node.id}"
             node.command += [f"--override={it}" for it in (f"headwater.sql.postgresql.listener={port}", f"num.partitions={PARTITIONS}",
-                                                           "group.streams.initial.rebalance.delay.ms=0")]
+                                                           "group.streams.initial.rebalance.delay.ms=0", "group.initial.rebalance.delay.ms=0",
+                                                           "log.segment.delete.delay.ms=0")]
             node.start()
             site = cls(Path(name), node, database, scale, factor)
             site.variables["SQL"] = f"postgresql://postgres@127.0.0.1:{port}/postgres"
@@ -114,6 +120,7 @@ class Site:
     @contextlib.contextmanager
     def timed(self, *others: int, is_own_work: bool = False) -> Iterator[None]:
         """Counts the CPU time of the block for the running job. `others` are further servers."""
+        self.settle()
         before_s = self.total_s(*others) + time.process_time() * is_own_work
         self.is_timing = True
         yield
@@ -126,6 +133,13 @@ class Site:
         before_s = self.total_s()
         yield
         self.spent_s -= (self.total_s() - before_s) * self.is_timing
+
+    def settle(self) -> None:
+        for _ in range(SETTLING_INTERVALS):
+            before_s = self.total_s()
+            time.sleep(SETTLING_S)
+            if self.total_s() - before_s < SETTLING_S * BUSY_SHARE:
+                return
 
     def total_s(self, *others: int) -> float:
         clients = resource.getrusage(resource.RUSAGE_CHILDREN)

@@ -2,6 +2,7 @@
 import contextlib
 from collections.abc import Iterator
 
+import duckdb
 from harness.broker import Broker
 from harness.results import must
 from measuring import Job, Row, Shell, Site
@@ -23,6 +24,18 @@ CP = ("cp and sync", Shell("cp -r data/orders-* $NEW; sync -f $NEW; ls $NEW; rm 
 
 def kcat_range(name: str) -> tuple[str, Job]:
     return "kcat", Shell(f"{KCAT_READ} -t orders -o s@${name}_SINCE_MS -o e@${name}_UNTIL_MS", ORDER, "$RANGE")
+
+
+def convert_csv(site: Site) -> None:
+    """The orders of the CSV file as JSON records."""
+    site.sh(CREATE)
+    with duckdb.connect(config={"threads": 1}) as database, site.timed(is_own_work=True):
+        database.execute(f"COPY (FROM '{site.directory}/orders.csv') TO '{site.directory}/duckdb.out' (FORMAT json)")
+        site.sh(f"{KCAT} -P -t $NEW -l duckdb.out")
+    must(site.records(site.variables["NEW"]) == int(site.variables["N"]), "orders are missing")
+
+
+CONVERTS_CSV = ("DuckDB and kcat", convert_csv)
 
 
 def produce(options: str, file: str) -> Shell:
@@ -68,14 +81,15 @@ ROWS = [
     Row("`produce`", produce("", "orders.jsonl"), KCAT_WRITES),
     Row("`produce` of JSON", produce("--input-format json", "orders.jsonl"), KCAT_WRITES),
     Row("`produce` of Avro", produce("--schema order.avsc", "orders.jsonl"), KCAT_WRITES),
-    Row("`produce` of CSV", produce("--infer-types", "orders.csv"), KCAT_WRITES),
+    Row("`produce` of CSV", produce("--infer-types", "orders.csv"), CONVERTS_CSV),
     Row("Import of a plain export", produce("--input-format export", "orders.export"), ("`topics copy`", copy("orders"))),
     Row("Import of an Avro export", produce("--input-format export", "avro.export"), ("`topics copy`", copy("avro"))),
     Row("`consume`", consume("orders"), KCAT_READS),
     Row("`consume --format json`", consume("orders --format json"), KCAT_JSON),
     Row("`consume --decode` of Avro", consume("avro --decode"), KCAT_JSON),
     Row("`consume --export` of Avro", consume("avro --export"), KCAT_JSON),
-    Row("`consume --group`", consume("orders --group $NEW"), KCAT_READS),
+    Row("`consume --group`", consume("orders --group $NEW"),
+        ("`kcat -G`", Shell(f"{KCAT} -e -X fetch.wait.max.ms=10 -X auto.offset.reset=earliest -G $NEW orders", ORDER, "$N"))),
     Row("`consume --tail 1`", consume("orders -p $PARTITION --tail 1", "1"), ("kcat", Shell(f"{KCAT_READ} -t orders -p $PARTITION -o -1", ORDER, "1")), True),
     Row("`consume --key`", consume("orders --key k0", "$HISTORY"), KCAT_KEY, True),
     Row("`consume --key` with key versions", consume("events --key k0", "$HISTORY"), INDEXED, True),

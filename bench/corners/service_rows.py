@@ -56,6 +56,25 @@ def inserts(topic: str, settings: str) -> Job:
     return job
 
 
+def write_insert(site: Site) -> None:
+    """Writes one INSERT with many rows to `rows.sql`."""
+    rows = ",".join(f"('k{number}', {number}, 'n')" for number in range(int(site.variables["WIDE"])))
+    write_lines(site, "rows.sql", [site.expand(f"INSERT INTO $NEW VALUES {rows};")])
+
+
+def insert_rows(site: Site) -> None:
+    site.sh(CREATE)
+    site.sql("CREATE STREAM $NEW (k STRING KEY, id BIGINT, note STRING) WITH (KAFKA_TOPIC='$NEW', VALUE_FORMAT='JSON');")
+    write_insert(site)
+    Shell("headwater sql --url $URL/sql --file rows.sql", writes="$WIDE")(site)
+    site.sql("DROP STREAM $NEW;")
+
+
+def insert_rows_in_postgresql(site: Site) -> None:
+    write_insert(site)
+    Shell("psql $DATABASE -f rows.sql", "INSERT 0 $WIDE", before='psql $DATABASE -c "CREATE TABLE $NEW (k TEXT, id BIGINT, note TEXT)"')(site)
+
+
 def subscribe(query: str, rows: str) -> Job:
     """Reads the snapshot of a subscription."""
     def job(site: Site) -> None:
@@ -132,6 +151,7 @@ ROWS = [
         "orders", "CREATE STREAM $NEW (k STRING KEY, id BIGINT, page STRING, customer BIGINT, amount BIGINT, price DOUBLE, country STRING, note STRING) "
         "WITH (KAFKA_TOPIC='$NEW', VALUE_FORMAT='JSON');"), SINGLE_WRITES, True),
     Row(f"SQL: {REPEATS} INSERTs of Avro", inserts("avro", "CREATE STREAM $NEW (k STRING KEY) WITH (KAFKA_TOPIC='$NEW', VALUE_FORMAT='AVRO');"), SINGLE_WRITES, True),
+    Row("SQL: one INSERT of many rows", insert_rows, ("PostgreSQL", insert_rows_in_postgresql)),
 
     Row("REST: produce", rest_produce, KCAT_WRITES),
     Row("REST: consume", rest_consume, KCAT_READS),
