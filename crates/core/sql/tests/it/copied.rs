@@ -1,8 +1,8 @@
 //! The keys and the columns of a table's copy equal what the general reader gets from its records.
 
 use headwater_sql::{
-    Capture, Change, Collection, Command, CopiedColumns, CopiedRows, Next, Planned, RowKeys, Run,
-    write_copied,
+    Capture, Change, Collection, Command, CopiedColumns, CopiedRows, Next, Planned, PostgresType,
+    RowKeys, Run, write_copied,
 };
 use headwater_testkit::{Random, seeds};
 use headwater_topology::{InputRecord, RawRecord};
@@ -26,7 +26,8 @@ fn table(is_captured: bool) -> World {
     let mut world = session.world;
     assert_eq!(world.topics["t"].records.len(), 2, "{lines:?}");
 
-    let (source, postgres_types, rules) = Default::default();
+    let (source, rules) = Default::default();
+    let postgres_types = [("TS".to_owned(), PostgresType::LocalTimestamp)].into();
     let capture = Some(Capture { source, declared_offset: 0, postgres_types, rules });
     let table = Collection { capture, ..world.catalog.collection("T").expect("created").clone() };
     if is_captured {

@@ -301,8 +301,8 @@ fn a_select_cannot_read_a_string_that_is_not_utf8() {
             session.world.produce("s", damaged).expect("no query");
 
             let lines = session.run(&format!("SELECT count({column}) FROM s;"));
-            assert_eq!(lines[0], "1", "{format}: {lines:?}");
-            assert!(lines[1].contains("A string is not UTF-8."), "{format}: {lines:?}");
+            assert_eq!(lines[1], "1", "{format}: {lines:?}");
+            assert!(lines[2].contains("A string is not UTF-8."), "{format}: {lines:?}");
         }
     }
 }
