@@ -113,3 +113,14 @@ fn a_selective_side_filters_the_rows_of_a_correlated_aggregate_of_its_size() {
     assert!(format!("{plan:?}").contains("reads_left_first: true"), "{plan}");
     assert_eq!(select(&world, query, usize::MAX).unwrap(), [r#"{"N":1000}"#]);
 }
+
+#[test]
+fn the_filters_of_a_key_of_two_columns_lose_no_partner() {
+    let mut world = shop();
+    let counts = [("customers", 10), ("orders", 20_000)];
+    world.row_counts = counts.map(|(topic, count)| (topic.to_owned(), count)).into();
+    let query = "(SELECT count(*) AS n FROM orders o JOIN customers c ON o.customer = c.id \
+                 AND o.id % 4 = c.country WHERE o.id < 1000 AND c.id IN (1, 2, 5))";
+
+    assert_eq!(select(&world, query, usize::MAX).unwrap(), [r#"{"N":150}"#]);
+}

@@ -4,6 +4,7 @@
 //! time. A left side that the planner expects to be far smaller is read first and kept. The keys of
 //! the side that ends first can filter the other one.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_columns::{
@@ -20,6 +21,14 @@ use crate::runtime::Interrupter;
 
 /// A filter of this size stays in a core's cache, and has few false matches up to a million keys.
 const MAX_FILTER_BYTES: usize = 1 << 20;
+
+/// The parts of a key that get a filter: the whole, and then each of its first columns. One column
+/// is much cheaper to test, and can often be tested earlier.
+pub(super) fn filtered_parts(key_count: usize) -> impl Iterator<Item = Range<usize>> {
+    const MAX_SINGLE_COLUMNS: usize = 3;
+    let singles = if key_count > 1 { key_count.min(MAX_SINGLE_COLUMNS) } else { 0 };
+    std::iter::once(0..key_count).chain((0..singles).rev().map(|at| at..at + 1))
+}
 
 struct Plan {
     kind: Matching,
@@ -123,8 +132,8 @@ pub(super) struct Joiner {
     waiting: [Option<Sorter>; 2],
     /// The same after the side has ended.
     sorted: [Option<Sorted>; 2],
-    /// The keys of the side that ends first, if they are to filter the other one.
-    first_keys: Option<KeyFilter>,
+    /// The [`filtered_parts`] of the side that ends first, if they are to filter the other one.
+    first_keys: Vec<KeyFilter>,
     /// The right rows in memory, with their last key if others follow.
     right: Option<(Arc<RightSide>, Option<Vec<u8>>)>,
 }
@@ -141,13 +150,13 @@ impl Joiner {
         let &Join { kind, key_count, widths, .. } = join;
         let plan = Arc::new(Plan { kind, key_count, widths, condition, seed: host.random() });
 
-        let filter = || KeyFilter::new(MAX_FILTER_BYTES.min(memory.batch_bytes()), !plan.seed);
+        let filter = |_| KeyFilter::new(MAX_FILTER_BYTES.min(memory.batch_bytes()), !plan.seed);
         Ok(Joiner {
             builder: plan.builder(),
             reservation: memory.reservation(),
             waiting: [None, None],
             sorted: [None, None],
-            first_keys: keeps_keys.then(filter),
+            first_keys: filtered_parts(key_count).filter(|_| keeps_keys).map(filter).collect(),
             right: None,
             plan,
         })
@@ -159,8 +168,8 @@ impl Joiner {
     }
 
     fn note_keys(&mut self, batch: &Batch) {
-        if let Some(keys) = &mut self.first_keys {
-            keys.insert(&batch.project(0..self.plan.key_count));
+        for (keys, part) in self.first_keys.iter_mut().zip(filtered_parts(self.plan.key_count)) {
+            keys.insert(&batch.project(part));
         }
     }
 
@@ -171,8 +180,8 @@ impl Joiner {
     }
 
     /// Must be called when a side has ended.
-    pub fn take_first_keys(&mut self) -> Option<KeyFilter> {
-        self.first_keys.take()
+    pub fn take_first_keys(&mut self) -> Vec<KeyFilter> {
+        std::mem::take(&mut self.first_keys)
     }
 
     pub fn add_right(&mut self, batch: Batch, space: &mut Space) -> Result<()> {

@@ -31,7 +31,7 @@ use crate::planner::Select;
 use crate::runtime::Next;
 use crate::runtime::source::TopicFormat;
 use groups::Groups;
-use join::Joiner;
+use join::{Joiner, filtered_parts};
 use partitions::Partitions;
 use pipeline::{Pipeline, Rows, Sink, Stage, Work};
 
@@ -57,8 +57,8 @@ struct Node {
 enum State {
     Pass,
     Stage(Stage),
-    /// With the node and the columns that the keys of its later side come from.
-    Join(Box<Joiner>, (usize, Vec<usize>)),
+    /// With the node and the columns that each filtered part of its later side's keys comes from.
+    Join(Box<Joiner>, Vec<(usize, Vec<usize>)>),
     Aggregate(Box<Groups>),
     Partitions(Box<Partitions>),
 }
@@ -121,7 +121,9 @@ impl State {
                 let later = sides[usize::from(plan.reads_left_first)];
                 State::Join(
                     Box::new(Joiner::new(plan, keeps_keys, host, memory)?),
-                    origin_of(operators, later, (0..plan.key_count).collect()),
+                    filtered_parts(plan.key_count)
+                        .map(|part| origin_of(operators, later, part.collect()))
+                        .collect(),
                 )
             }
             Operator::Aggregate(_, plan) => {
@@ -299,17 +301,18 @@ impl Operators {
         self.nodes[index].state = State::Pass;
         self.nodes[index].key_filters.clear();
         let Some((parent, side)) = self.nodes[index].parent else { return Ok(()) };
-        let State::Join(joiner, (origin, columns)) = &mut self.nodes[parent].state else {
+        let State::Join(joiner, origins) = &mut self.nodes[parent].state else {
             return Ok(());
         };
 
         if side == 1 {
             joiner.end_right(space)?;
         }
-        if let Some(keys) = joiner.take_first_keys() {
+        let filters = joiner.take_first_keys();
+        let origins = if filters.is_empty() { Vec::new() } else { std::mem::take(origins) };
+        for (keys, (origin, columns)) in filters.into_iter().zip(origins) {
             // A lower join has been expected to remove more rows, so its keys are tested first.
-            let (origin, stage) = (*origin, Stage::Keys(Arc::new((keys, std::mem::take(columns)))));
-            self.nodes[origin].key_filters.insert(0, stage);
+            self.nodes[origin].key_filters.insert(0, Stage::Keys(Arc::new((keys, columns))));
         }
         Ok(())
     }
