@@ -125,7 +125,7 @@ class Input:
             return (cpu_s(pid) - began_s) / self.records * 1e6
 
 
-def in_headwater(binary: str, work: Path, is_view: bool, data: Input, name: str) -> float:
+def in_headwater(binary: str, work: Path, settings: dict[str, str], is_view: bool, data: Input, name: str) -> float:
     run = next(RUN_NAMES)
     kind, key = ("STREAM", "KEY") if name == "filter" else ("TABLE", "PRIMARY KEY")
     statements = [f"CREATE {kind} {table} (k STRING {key}, {columns}) WITH (kafka_topic='{data.topic(table)}', value_format='JSON');"
@@ -133,7 +133,7 @@ def in_headwater(binary: str, work: Path, is_view: bool, data: Input, name: str)
     options = "WITH (key_format='JSON')" if name == "top" and not is_view else ""
     statements.append(f"CREATE {'MATERIALIZED VIEW' if is_view else kind} {run} {options} AS {QUERIES[name].select};")
 
-    server = Services("sql", data.bootstrap, work, {"service.id": run, "streams.auto.offset.reset": "earliest"})
+    server = Services("sql", data.bootstrap, work, {"service.id": run, "streams.auto.offset.reset": "earliest"} | settings)
     server.command[0] = binary
     with contextlib.closing(server):
         server.start()
@@ -192,6 +192,7 @@ def main() -> None:
     parser.add_argument("--only", default=".*", metavar="REGEX", help=f"only these of: {', '.join(QUERIES)}")
     parser.add_argument("--rounds", type=int, default=3, help="the alternating rounds, of which the table has the medians (3)")
     parser.add_argument("--without-java", action="store_true", help="leave out Flink")
+    parser.add_argument("--murmur2", action="store_true", help="let queries rely on the partitioner of their tables, which views never do")
     parser.add_argument("--against", metavar="BINARY", help="also measure the SQL server of another build")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -203,8 +204,9 @@ def main() -> None:
         stack.callback(broker.stop)
         inputs = [Input(broker.bootstrap, count) for count in options.orders]
 
+        settings = {"source.partitioner": "murmur2"} if options.murmur2 else {}
         subjects: dict[str, Callable[[Input, str], float]] = {
-            kind + build: functools.partial(in_headwater, binary, work, kind == "view")
+            kind + build: functools.partial(in_headwater, binary, work, settings, kind == "view")
             for kind in ("query", "view") for build, binary in (("", HEADWATER), (", other build", options.against)) if binary}
         flink = None if options.without_java else stack.enter_context(running_flink(work))
         if flink:
