@@ -103,8 +103,6 @@ pub(crate) struct Resolution {
     pub corrections: Vec<Correction>,
     /// The number of fields in the writer's record.
     pub field_count: usize,
-    /// The fast path that decodes `record_type`, for a flat Avro record that is not unwrapped.
-    pub flat_record: Option<avro::FlatRecord>,
 }
 
 impl Resolution {
@@ -123,13 +121,7 @@ impl Resolution {
         let record_type =
             resolver.value(writer.element(None, ty), &readers.collect::<Vec<_>>(), ty, root);
         let field_count = writer.element(None, ty).record().map_or(1, |it| it.fields.len());
-        let flat_record = match (writer, &record_type, root.positions()) {
-            (SchemaNode::Avro(layout, id), Type::Struct(columns), []) => {
-                layout.flat_record(id, columns, wanted)
-            }
-            _ => None,
-        };
-        Resolution { record_type, corrections: resolver.corrections, field_count, flat_record }
+        Resolution { record_type, corrections: resolver.corrections, field_count }
     }
 }
 

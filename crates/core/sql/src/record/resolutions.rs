@@ -63,6 +63,12 @@ impl<K: Copy + Eq, V> FirstEntries<K, V> {
         FirstEntries(Default::default())
     }
 
+    #[inline]
+    pub fn get(&self, key: K) -> Option<&V> {
+        let mut entries = self.0.iter().map_while(OnceLock::get);
+        entries.find(|(known, _)| *known == key).map(|(_, value)| value)
+    }
+
     /// `None` if the map is full.
     #[inline]
     pub fn get_or_insert(&self, key: K, value: impl Fn() -> V) -> Option<&V> {

@@ -526,6 +526,11 @@ impl RowReader {
         let invalid = |error: &dyn std::fmt::Display| FormatError::Invalid(error.to_string());
         let header = id_header(field);
         let frame = Frame::read(header, bytes).map_err(|error| invalid(&error))?;
+        let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
+        if let Some(row) = self.read_flat_row(frame.id, payload) {
+            return Ok(row);
+        }
+
         let schema = self.resolutions.schema(field, frame.id)?;
         let schema = schema
             .ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
@@ -533,7 +538,8 @@ impl RowReader {
         let (row, resolution) = match &schema.0 {
             Model::Avro(layout) => {
                 let resolution = self.resolutions.of_binary(field, frame.id, layout.root())?;
-                let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
+                // The schema is now known to be available.
+                self.flat_schema(field, frame.id);
                 if let Some(captured) = &self.captured {
                     let schema = (frame.id, layout, &*resolution);
                     return Ok(self.read_captured(captured, field.part, schema, payload)?);
@@ -577,11 +583,6 @@ impl RowReader {
         resolution: &Resolution,
         payload: &[u8],
     ) -> Result<Row, ValueError> {
-        let flat = resolution.flat_record.as_ref();
-        let flat = flat.filter(|_| matches!(self.invalid_text, InvalidText::Replace));
-        if let Some(row) = flat.and_then(|it| it.read(payload)) {
-            return Ok(row);
-        }
         let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
         let value = layout.read(payload, &resolution.record_type, wanted, self.invalid_text)?;
         Ok(self.row_of(value))

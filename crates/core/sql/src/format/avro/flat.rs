@@ -1,4 +1,5 @@
-//! Decodes the numbers and texts of an Avro record straight into the form that columns have.
+//! Decodes the numbers and texts of an Avro record straight into the form that columns have, from
+//! which a row can be made too.
 //!
 //! The fields are matched once for each schema. Those of other types go through the general reader,
 //! which also gets each record in which anything is unusual.
@@ -7,6 +8,7 @@ use headwater_columns::{Datum, Kind};
 
 use super::read::Reader;
 use super::{Layout, Node};
+use crate::datums;
 use crate::format::logical::UNAVAILABLE_VALUE;
 use crate::format::resolution::Resolution;
 use crate::format::{InvalidText, find_field};
@@ -117,9 +119,34 @@ impl FlatRecord {
     /// `None` if the general reader must decide.
     pub fn read<'a>(
         &self,
-        (layout, bytes): (&'a Layout, &'a [u8]),
+        record: (&'a Layout, &'a [u8]),
         datums: &mut [Datum<'a>],
         values: &mut [Value],
+    ) -> Option<()> {
+        self.decode(record, values, |_, column, datum| datums[column] = datum)
+    }
+
+    /// Like [`FlatRecord::read`] for a row. A text whose entry in `wanted` is false may stay NULL.
+    pub fn read_row(
+        &self,
+        record: (&Layout, &[u8]),
+        wanted: &[bool],
+        row: &mut [Value],
+    ) -> Option<()> {
+        self.decode(record, row, |row, column, datum| {
+            if !matches!((datum, wanted.get(column)), (Datum::Bytes(..), Some(false))) {
+                row[column].set(datums::value(datum));
+            }
+        })
+    }
+
+    /// Passes `values` and each datum with its column to `put`.
+    #[inline]
+    fn decode<'a>(
+        &self,
+        (layout, bytes): (&'a Layout, &'a [u8]),
+        values: &mut [Value],
+        mut put: impl FnMut(&mut [Value], usize, Datum<'a>),
     ) -> Option<()> {
         let mut reader = Reader::new(layout, bytes, InvalidText::Refuse);
         for Step { content, null_branch, column } in &self.steps {
@@ -155,7 +182,7 @@ impl FlatRecord {
                 }
             };
             if let Some(column) = column {
-                datums[*column] = datum;
+                put(values, *column, datum);
             }
         }
         Some(())
@@ -171,4 +198,108 @@ fn is_plain_text(bytes: &&[u8]) -> bool {
 fn unscaled(bytes: &[u8]) -> Option<i64> {
     let (first, rest) = bytes.split_first().filter(|_| bytes.len() <= size_of::<i64>())?;
     Some(rest.iter().fold(first.cast_signed().into(), |high, byte| high << 8 | i64::from(*byte)))
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_schema::{Schema, SchemaType};
+    use headwater_testkit::{Random, seeds};
+
+    use super::*;
+    use crate::format::path::ColumnPath;
+    use crate::types::Field;
+
+    const AVRO_TYPES: [&str; 11] = [
+        r#""boolean""#,
+        r#""int""#,
+        r#""long""#,
+        r#""float""#,
+        r#""double""#,
+        r#""string""#,
+        r#""bytes""#,
+        r#"{"type":"int","logicalType":"date"}"#,
+        r#"{"type":"long","logicalType":"time-micros"}"#,
+        r#"{"type":"long","logicalType":"timestamp-micros"}"#,
+        r#"{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}"#,
+    ];
+
+    /// A schema, and columns in another order that lack some fields, or give them other types.
+    fn schema(random: &mut Random) -> (Layout, Vec<Field>) {
+        let (mut fields, mut columns) = (Vec::new(), Vec::new());
+        let layout = |text: &str| {
+            let schema = Schema::parse(SchemaType::Avro, text, &[]).expect(text);
+            Layout::new(schema.avro_type().expect("an Avro schema"))
+        };
+
+        for number in 0..=random.below(4) {
+            let avro = *random.pick(&AVRO_TYPES);
+            let forms =
+                [avro.to_owned(), format!(r#"["null",{avro}]"#), format!(r#"[{avro},"null"]"#)];
+            fields.push(format!(r#"{{"name":"f{number}","type":{}}}"#, random.pick(&forms)));
+
+            let like = layout(if random.one_in(8) { random.pick(&AVRO_TYPES) } else { avro });
+            let ty = match &like.nodes[like.root] {
+                Node::Bytes(Type::Decimal { .. }, _) if random.one_in(3) => {
+                    Type::decimal(3 + random.below(5) as u32, 1 + random.below(3) as u32)
+                }
+                Node::Integer(ty, _) | Node::Bytes(ty, _) => ty.clone(),
+                Node::Boolean => Type::Boolean,
+                Node::String => Type::String,
+                _ => Type::Double,
+            };
+            if !random.one_in(5) {
+                let column = Field::new(format!("F{number}"), ty);
+                columns.insert(random.below(columns.len() + 1), column);
+            }
+        }
+
+        let fields = fields.join(",");
+        (layout(&format!(r#"{{"type":"record","name":"r","fields":[{fields}]}}"#)), columns)
+    }
+
+    #[test]
+    fn columns_and_rows_get_what_the_general_reader_returns() {
+        let (mut read, mut refused) = (0, 0);
+        for seed in seeds(300) {
+            let mut random = Random::new(seed);
+            let (layout, columns) = schema(&mut random);
+            let wanted = Vec::from_iter(columns.iter().map(|_| !random.one_in(3)));
+            let (root, ty) = (ColumnPath::default(), Type::Struct(columns));
+            let resolution = Resolution::new(layout.root(), &[], (&root, &ty), "", &wanted);
+            let flat = FlatRecord::new(&layout, &resolution).expect("a record");
+
+            // Unlike `==`, the text tells the scales of decimals apart.
+            let used = |row: &[Value]| {
+                format!("{:?}", Vec::from_iter(row.iter().zip(&wanted).filter(|(_, it)| **it)))
+            };
+
+            for _ in 0..50 {
+                let bytes =
+                    (0..random.below(40)).map(|_| *random.pick(&[0, 0, 2, 2, 4, 6, 1, 200]));
+                let bytes = Vec::from_iter(bytes);
+                let record = (&layout, &bytes[..]);
+                let (mut row, mut values) =
+                    (vec![Value::Null; wanted.len()], vec![Value::Null; wanted.len()]);
+                let mut slots = vec![Datum::Null; wanted.len()];
+
+                let outcome = flat.read_row(record, &wanted, &mut row);
+                assert_eq!(flat.read(record, &mut slots, &mut values), outcome, "seed {seed}");
+                if outcome.is_none() {
+                    refused += 1;
+                    continue;
+                }
+
+                let filled = values.iter_mut().zip(slots).filter(|(value, _)| value.is_null());
+                filled.for_each(|(value, datum)| *value = datums::value(datum));
+                let general =
+                    layout.read(&bytes, &resolution.record_type, &wanted, InvalidText::Refuse);
+                let expected = general.as_ref().ok().and_then(Value::as_slice).map(used);
+                for found in [row, values] {
+                    assert_eq!(Some(used(&found)), expected, "seed {seed}: {bytes:?}");
+                }
+                read += 1;
+            }
+        }
+        assert!(read > refused / 20 && refused > 0, "{read} were read, and {refused} refused");
+    }
 }

@@ -2,7 +2,6 @@
 
 mod fields;
 pub(crate) mod flat;
-mod flat_row;
 mod read;
 mod write;
 
@@ -14,7 +13,6 @@ use super::logical::Logical;
 use super::registry::Expansion;
 use crate::error::{Error, Result};
 use crate::types::{Field, Type};
-pub(crate) use flat_row::FlatRecord;
 
 /// The Avro record name that ksqlDB uses. Schemas need this name to be compatible with subjects
 /// that ksqlDB has registered.

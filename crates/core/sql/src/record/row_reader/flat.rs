@@ -1,4 +1,4 @@
-//! Reads an Avro key or value without making a row of it.
+//! Reads an Avro key or value through the [`FlatRecord`] of its schema, into columns or into a row.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::format::registry::Model;
 use crate::format::resolution::Resolution;
 use crate::format::{Format, WriterSchema};
 use crate::record::resolutions::FirstEntries;
-use crate::value::Value;
+use crate::value::{Row, Value};
 
 /// The general reader has the records of later schemas.
 pub(super) type Schemas = FirstEntries<SchemaId, Option<Box<FlatSchema>>>;
@@ -38,6 +38,28 @@ impl RowReader {
         Some(Box::new(FlatSchema { schema, resolution, record }))
     }
 
+    /// Flattens a schema at its first use.
+    pub(super) fn flat_schema(&self, field: Field<'_>, id: SchemaId) -> Option<&FlatSchema> {
+        let flatten = || self.may_be_flat().then(|| self.flatten(field, id)).flatten();
+        self.flat_schemas.get_or_insert(id, flatten)?.as_deref()
+    }
+
+    fn may_be_flat(&self) -> bool {
+        self.spec.format == Format::Avro && !self.spec.unwrapped && !self.columns.is_empty()
+    }
+
+    /// The row of a record whose schema has been flattened, and needs no corrections.
+    pub(super) fn read_flat_row(&self, id: SchemaId, payload: &[u8]) -> Option<Row> {
+        let FlatSchema { schema, resolution, record } = self.flat_schemas.get(id)?.as_deref()?;
+        let (Model::Avro(layout), []) = (&schema.0, &resolution.corrections[..]) else {
+            return None;
+        };
+
+        let mut row = Row::with_capacity(self.capacity);
+        row.resize_with(self.columns.len(), Value::default);
+        record.read_row((layout, payload), &self.wanted, &mut row).map(|()| row)
+    }
+
     /// Puts the columns that [`RowReader::read`] would return into `datums` or into `values`. Both
     /// must have a NULL for each column. After `None`, they may be partly filled, and only that
     /// method can read the record.
@@ -48,14 +70,13 @@ impl RowReader {
         datums: &mut [Datum<'a>],
         values: &mut [Value],
     ) -> Option<()> {
-        if self.spec.format != Format::Avro || self.spec.unwrapped || self.columns.is_empty() {
+        if !self.may_be_flat() {
             return None;
         }
 
         let header = id_header(field);
         let id = Frame::read(header, bytes).ok()?.id;
-        let FlatSchema { schema, resolution, record } =
-            self.flat_schemas.get_or_insert(id, || self.flatten(field, id))?.as_deref()?;
+        let FlatSchema { schema, resolution, record } = self.flat_schema(field, id)?;
         let Model::Avro(layout) = &schema.0 else { return None };
 
         let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
