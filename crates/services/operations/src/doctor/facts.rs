@@ -46,6 +46,7 @@ pub struct Facts {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Access {
     pub topic_acls: Vec<AclBinding>,
+    pub group_acls: Vec<AclBinding>,
     /// The ACLs on any resource that apply only to one client address.
     pub host_acls: Vec<AclBinding>,
     /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is

@@ -474,11 +474,9 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         described => described?,
     };
     let host_acls = acls.iter().filter(|acl| acl.entry.host != "*").cloned().collect();
-    let topic_acls = acls
-        .into_iter()
-        .filter(|acl| acl.pattern.resource_type == AclResourceType::Topic)
-        .collect();
-    let mut access = Access { topic_acls, host_acls, ..Access::default() };
+    let [topic_acls, group_acls] = [AclResourceType::Topic, AclResourceType::Group]
+        .map(|kind| acls.iter().filter(|acl| acl.pattern.resource_type == kind).cloned().collect());
+    let mut access = Access { topic_acls, group_acls, host_acls, ..Access::default() };
 
     let names = BROKER_SETTINGS.map(str::to_owned).to_vec();
     let wanted = inventory.directories.keys().map(|id| {

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_client::Admin;
-use headwater_client::admin::{AclBinding, AclPermissionType, ConfigResource, ResourceType};
+use headwater_client::admin::{
+    AclBinding, AclPermissionType, ConfigResource, PatternType, ResourceType,
+};
 
 use super::{Change, Written, list};
 use crate::doctor::access::is_wildcard;
@@ -60,6 +62,17 @@ const OF_BROKERS: &[Change<Broker>] = &[
         effect: "a new topic with three replicas gets min.insync.replicas=2",
         step: "To keep 1, set min.insync.replicas=1 in the controllers' files.",
     },
+    Change {
+        affects: |_| true,
+        effect: "only their owner and group can read the data directories",
+        step: "Add other accounts that read them to the directory's group.",
+    },
+    Change {
+        affects: |it| it.peers > 1,
+        effect: "the fetches of followers count as FetchFollower in the request metrics",
+        step: "Use that label instead of headwater_follower_fetch_milliseconds, and leave it out \
+               of sums over all requests.",
+    },
 ];
 
 const OF_SHARE_GROUPS: &[Change<ShareGroup>] = &[
@@ -97,9 +110,16 @@ const OF_SHARE_GROUPS: &[Change<ShareGroup>] = &[
 const OF_WILDCARD_PRINCIPALS: &[Change<()>] = &[Change {
     affects: |()| true,
     effect: "an ALLOW on * no longer covers the state of the services and the processing log",
-    step: "Give backup users and the log's readers ACLs for those topics and groups. If the services have several \
-           principals, name them in headwater.acl.services.principals. \
+    step: "Give backup users and the log's readers ACLs for those topics and groups. If the \
+           services have several principals, name them in headwater.acl.services.principals. \
            headwater.security.profile=kafka keeps Kafka's rules.",
+}];
+
+/// The objects are the groups of SQL that a principal's ACLs name one by one.
+const OF_SQL_PRINCIPALS: &[Change<Vec<String>>] = &[Change {
+    affects: |groups| !groups.iter().any(|group| group.ends_with("-servers")),
+    effect: "the SQL servers join a further group",
+    step: "Give their principal READ on the group _headwater-sql-ID-servers.",
 }];
 
 /// A listener's own setting has a prefix, and takes the place of the general one.
@@ -172,9 +192,21 @@ pub(in crate::doctor) fn changes(facts: &Facts) -> Vec<Finding> {
     let acls = acls.flat_map(|access| &access.topic_acls).filter(allows_all);
     let principals = acls.map(|acl| (acl.entry.principal.clone(), ())).collect();
 
+    let mut sql_groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let access = facts.access.iter().filter(|_| !brokers.is_empty());
+    for AclBinding { pattern, entry, .. } in access.flat_map(|access| &access.group_acls) {
+        if entry.permission_type == AclPermissionType::Allow
+            && pattern.pattern_type == PatternType::Literal
+            && pattern.name.starts_with("_headwater-sql-")
+        {
+            sql_groups.entry(entry.principal.clone()).or_default().push(pattern.name.clone());
+        }
+    }
+
     [
         list(OF_BROKERS, "broker", brokers),
         list(OF_WILDCARD_PRINCIPALS, "principal", &principals),
+        list(OF_SQL_PRINCIPALS, "principal", &sql_groups),
         list(OF_SHARE_GROUPS, "share group", share_groups),
     ]
     .concat()

@@ -10,7 +10,6 @@ const HTTP_SINK: &str = "io.confluent.connect.http.HttpSinkConnector";
 const OPENSEARCH_SINK: &str = "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector";
 const S3_SINK: &str = "io.confluent.connect.s3.S3SinkConnector";
 const S3_SOURCE: &str = "io.confluent.connect.s3.source.S3SourceConnector";
-const ICEBERG_SINK: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
 const MIRROR: &str = "org.apache.kafka.connect.mirror.MirrorSourceConnector";
 const POSTGRESQL: &str = "io.debezium.connector.postgresql.PostgresConnector";
 const MYSQL: &str = "io.debezium.connector.mysql.MySqlConnector";
@@ -50,9 +49,18 @@ fn may_be_public(address: &str) -> bool {
     })
 }
 
+/// Whether a value has a text such as `${a:b:c}` that names none of the built-in config providers.
+fn has_unknown_provider(value: &str) -> bool {
+    let mut variables = value.split("${").skip(1).filter_map(|it| Some(it.split_once('}')?.0));
+    variables.any(|variable| {
+        let parts = Vec::from_iter(variable.splitn(3, ':'));
+        parts.len() == 3 && !["file", "directory", "env"].contains(&parts[0])
+    })
+}
+
 impl Written {
     /// Connect also accepts a class without its package, and without `Connector` at its end.
-    fn is_of(&self, classes: &[&str]) -> bool {
+    pub(super) fn is_of(&self, classes: &[&str]) -> bool {
         let given = self.get("connector.class");
         classes.iter().any(|class| {
             let simple = class.rsplit('.').next().unwrap_or(class);
@@ -61,12 +69,12 @@ impl Written {
     }
 
     /// Whether the connector has one of these classes, and leaves `setting` at its default.
-    fn leaves(&self, classes: &[&str], setting: &str) -> bool {
+    pub(super) fn leaves(&self, classes: &[&str], setting: &str) -> bool {
         self.is_of(classes) && self.lacks(setting)
     }
 
     /// SQL gives the connector of a source or sink its settings.
-    fn is_plain(&self) -> bool {
+    pub(super) fn is_plain(&self) -> bool {
         self.lacks("headwater.owner")
     }
 
@@ -162,13 +170,6 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         },
         effect: "a JDBC sink writes a null instead of its field's default",
         step: "To get the default, set replace.null.with.default=true.",
-    },
-    Change {
-        affects: |it| {
-            it.is_plain() && it.leaves(&[ICEBERG_SINK], "iceberg.tables.replace-null-with-default")
-        },
-        effect: "an Iceberg sink writes a null instead of its field's default",
-        step: "To get the default, set iceberg.tables.replace-null-with-default=true.",
     },
     Change {
         affects: |it| it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "gaps.auto.repair"),
@@ -518,7 +519,13 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "To keep leaving it out, set headwater.drop.undeclared.properties=true.",
     },
     Change {
-        affects: |it| it.may_read_with("StringConverter", "headwater.replace.invalid.bytes"),
+        affects: |it| {
+            const REPLACES: &str = "headwater.replace.invalid.bytes";
+            let reads_text = |name| it.get(name).ends_with("StringConverter");
+            let is_of_sql = !it.is_plain() && it.has("topics") && it.lacks(REPLACES);
+            it.may_read_with("StringConverter", REPLACES)
+                || is_of_sql && ["key.converter", "value.converter"].into_iter().any(reads_text)
+        },
         effect: "a sink with StringConverter stops at bytes that are no text",
         step: "To keep replacing them in the sink, set headwater.replace.invalid.bytes=true.",
     },
@@ -528,51 +535,69 @@ pub(super) const CHANGES: &[Change<Written>] = &[
         step: "Raise the retention, or keep restoring it with headwater.allow.expired=true.",
     },
     Change {
-        affects: |it| it.is_plain() && it.leaves(&[ICEBERG_SINK], "behavior.on.null.values"),
-        effect: "an Iceberg sink stops at a tombstone that it cannot apply, or at a key that \
-                 differs from its id columns",
-        step: "To skip all tombstones, set behavior.on.null.values=ignore. In upsert mode, check \
-               key.converter instead.",
+        affects: |it| it.0.values().any(|value| has_unknown_provider(value)),
+        effect: "a variable of a config provider that the worker lacks fails its connector",
+        step: "If the text is no variable, move the value into a file, and refer to it with \
+               ${file:PATH:KEY}.",
+    },
+    Change {
+        affects: Written::writes_protobuf,
+        effect: "the fields of Protobuf keep their numbers when a table loses a column",
+        step: "If that has happened before, generate the consumers' classes from the subject's \
+               latest version.",
     },
     Change {
         affects: |it| {
-            let names_ids = |name: &String| name.ends_with("id-columns");
-            it.is_of(&[ICEBERG_SINK])
-                && it.is("iceberg.tables.upsert-mode-enabled", "true")
-                && it.0.keys().any(names_ids)
+            it.leaves(&[POSTGRESQL, MYSQL, MARIADB], "event.converting.failure.handling.mode")
         },
-        effect: "an Iceberg sink stops at an update that changes its id columns",
-        step: "Name the columns of the primary key, or flatten the events to keep both rows.",
+        effect: "NULL in a unique index that serves as the key stops its table",
+        step: "Add a primary key, or keep the rows that share a key with \
+               event.converting.failure.handling.mode=warn.",
     },
     Change {
         affects: |it| {
-            it.is_of(&[ICEBERG_SINK]) && it.is("iceberg.tables.evolve-schema-enabled", "true")
+            it.is_plain() && it.leaves(&[MYSQL, MARIADB], "event.converting.failure.handling.mode")
         },
-        effect: "an Iceberg sink also adds columns for JSON without a schema",
-        step: "To leave such fields out, set iceberg.tables.evolve-schema-enabled=false.",
+        effect: "a MySQL column whose type has no Connect schema stops its table",
+        step: "If the connector has warned of one, exclude it, or set \
+               event.converting.failure.handling.mode=warn.",
+    },
+    Change {
+        affects: |it| it.is_of(&[MYSQL, MARIADB]) && it.has("headwater.captured.columns"),
+        effect: "a MySQL table with a column list stops if the binary log may lack a migration",
+        step: "Check that the listed names are the intended columns, and repeat the ADD TABLES \
+               that SHOW SOURCES then prints.",
+    },
+    Change {
+        affects: |it| !it.is_plain() && it.is_of(&[POSTGRESQL, MYSQL, MARIADB]),
+        effect: "a SELECT fails at a captured column that was dropped, renamed or retyped, or at a \
+                 NUMERIC that has got more places",
+        step: "It gave NULL, or a converted or rounded value. After such a migration, run ALTER \
+               SOURCE name REFRESH.",
+    },
+    Change {
+        affects: |it| it.is_of(&[POSTGRESQL, MYSQL, MARIADB]),
+        effect: "the gauge lag_ms of an idle source is no longer 0",
+        step: "Give an alert on lag_ms a threshold above 7,000.",
     },
     Change {
         affects: |it| {
-            it.is_plain() && it.leaves(&[ICEBERG_SINK], "iceberg.tables.evolve-schema-enabled")
+            let urls = ["headwater.database.url", "connection.url"];
+            it.is_of(&[POSTGRESQL]) || urls.iter().any(|name| it.get(name).contains("postgres"))
         },
-        effect: "an Iceberg sink stops at a value without a column",
-        step: "Set iceberg.tables.evolve-schema-enabled=true, or keep dropping such values with \
-               false.",
+        effect: "the application_name of a task's sessions ends with a mark of the task",
+        step: "In a query that finds those sessions, compare only the beginning of the name.",
     },
     Change {
-        affects: |it| {
-            it.is_plain() && it.leaves(&[ICEBERG_SINK], "iceberg.tables.schema-case-insensitive")
-        },
-        effect: "an Iceberg sink writes a field to a column that differs only in case",
-        step: "To keep them apart, set iceberg.tables.schema-case-insensitive=false.",
+        affects: |it| !it.is_plain(),
+        effect: "Connect refuses other topics, tables, URLs or transforms for a connector of SQL",
+        step: "Use the SQL statement, or add ?force=true to the request.",
     },
     Change {
-        affects: |it| {
-            it.is_of(&[ICEBERG_SINK])
-                && it.get("value.converter").ends_with("AvroConverter")
-                && it.lacks("value.converter.headwater.keep.logical.types")
-        },
-        effect: "a new Iceberg column for an Avro time with microseconds is no longer a long",
-        step: "To keep that type, set value.converter.headwater.keep.logical.types=false.",
+        affects: |it| it.is_of(&[DIRECTORY_SOURCE]) && !it.is("format", "jsonl"),
+        effect: "a directory source refuses CSV with text after a closing quote, drops the spaces \
+                 after the separators of a header such as `id, name` in all rows, and can find a \
+                 separator in a file with one column",
+        step: "Quote whole cells. For files with one column, set csv.separator.",
     },
 ];

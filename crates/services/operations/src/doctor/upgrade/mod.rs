@@ -6,6 +6,7 @@
 
 mod brokers;
 mod connectors;
+mod iceberg;
 mod services;
 #[cfg(test)]
 mod tests;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
-use super::{Change, Written, connectors, list};
+use super::{Change, Written, connectors, iceberg, list};
 use crate::doctor::Finding;
 
 /// What the services processes of the previous release run.
@@ -58,6 +58,46 @@ const OF_PROCESSES: &[Change<BTreeSet<String>>] = &[
                  from a stream with records needs a named start",
         step: "To keep starting at the end, set headwater.sql.streams.auto.offset.reset=latest.",
     },
+    Change {
+        affects: |services| services.contains("sql"),
+        effect: "a SELECT fails at an unusable record or a failed expression, and while its input \
+                 is still being built or has stopped",
+        step: "To keep getting the other rows, set headwater.sql.errors.policy=skip.",
+    },
+    Change {
+        affects: |services| services.contains("sql"),
+        effect: "a SELECT reads a source's tables and views at one state, from copies on the \
+                 server's disk, and spills to that disk unless it has only 1 GiB left",
+        step: "To read each relation at a state of its own, set \
+               headwater.sql.query.copies.max.bytes=0. To spill into the last GiB, set \
+               headwater.sql.query.disk.reserve.bytes=0.",
+    },
+    Change {
+        affects: |services| services.contains("sql"),
+        effect: "a new statement has PostgreSQL's schemas, exact names, result columns and \
+                 collations, and some statements that were ambiguous are refused",
+        step: "Compare your scripts and the clients of the PostgreSQL port with the upgrade steps \
+               in docs/reference/changes.md. Running queries and views do not change.",
+    },
+    Change {
+        affects: |services| services.contains("sql"),
+        effect: "a new view or persistent query needs all servers upgraded, and ends the way back",
+        step: "Create or replace none until you are sure of the upgrade.",
+    },
+    Change {
+        affects: |services| services.contains("rest"),
+        effect: "a fast REST consumer gets up to 10,000 records in a response",
+        step: "To keep the former limit, set headwater.rest.consumer.max.poll.records=500.",
+    },
+    Change {
+        affects: |services| {
+            services.len() == 1
+                && ["registry", "rest", "sql"].iter().any(|it| services.contains(*it))
+        },
+        effect: "a server of Confluent's start scripts without listeners accepts only local \
+                 clients",
+        step: "If other machines connect, add listeners=http://0.0.0.0:PORT to its file.",
+    },
 ];
 
 const OF_QUERIES: &[Change<Query>] = &[
@@ -78,7 +118,8 @@ const OF_QUERIES: &[Change<Query>] = &[
     },
     Change {
         affects: |it| it.view.is_some(),
-        effect: "a view with a row that it cannot compute fails its SELECTs",
+        effect: "a view with a row that it cannot compute fails its SELECTs, and can hold its \
+                 results back from its sinks",
         step: "Use NULLIF or CASE in the view, or keep leaving such rows out with ALTER QUERY id \
                SET 'ksql.errors.policy' = 'skip' once all servers are upgraded.",
     },
@@ -96,6 +137,7 @@ impl EarlierServices {
     pub fn changes(&self) -> Vec<Finding> {
         [
             list(connectors::CHANGES, "connector", &self.connectors),
+            list(iceberg::CHANGES, "connector", &self.connectors),
             list(OF_QUERIES, "query", &self.queries),
             list(OF_PROCESSES, "server", &self.processes),
         ]

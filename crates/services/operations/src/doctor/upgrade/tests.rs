@@ -1,6 +1,12 @@
+use headwater_client::admin::{
+    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
+    ResourcePattern,
+};
+
 use super::brokers::{Broker, ShareGroup};
 use super::*;
 use crate::doctor::Facts;
+use crate::doctor::facts::Access;
 
 fn written(settings: &str) -> Written {
     let pairs = settings.split_whitespace().map(|pair| pair.split_once('=').expect("a value"));
@@ -171,4 +177,96 @@ fn a_share_group_with_its_own_dead_letter_topic_is_listed_until_it_chooses_the_c
 
     assert_eq!(affected(&findings, "copy.record.enable"), "share group named.");
     assert_eq!(affected(&findings, "auto.create.topics.enable"), "share group default.");
+}
+
+/// Each row has a part of a finding's step, and the connectors that it must name.
+#[test]
+fn connectors_of_sql_and_plain_ones_are_listed_only_for_their_own_changes() {
+    const LAKE: &str = "connector.class=IcebergSink topics=a";
+    const TEXT: &str = "org.apache.kafka.connect.storage.StringConverter";
+    let of_sql = |settings: &str| format!("{settings} headwater.owner=a");
+    let connectors = [
+        ("avro", of_sql(&format!("{LAKE} key.converter=Avro value.converter=Avro"))),
+        ("json", of_sql(&format!("{LAKE} key.converter=Avro value.converter={TEXT}"))),
+        ("keys", of_sql(&format!("topics=a key.converter={TEXT} value.converter=Avro"))),
+        (
+            "lenient",
+            of_sql(&format!("topics=a key.converter={TEXT} headwater.replace.invalid.bytes=true")),
+        ),
+        ("listed", of_sql("connector.class=MySql headwater.captured.columns=[]")),
+        ("plain", format!("{LAKE} value.converter={TEXT} iceberg.catalog.rest.auth.type=basic")),
+        (
+            "rounds",
+            format!(
+                "{LAKE} key.converter=Avro value.converter=Avro headwater.round.numbers=true \
+                 iceberg.buffer-bytes=1 iceberg.tables.auto-create-props.format-version=1"
+            ),
+        ),
+        ("secret", "connector.class=Postgres database.password=${secrets:db:password}".to_owned()),
+        ("shop", of_sql("connector.class=Postgres a=${file:/etc/db:password} b=${topic}")),
+    ];
+    let connectors = connectors.map(|(name, settings)| (name.to_owned(), written(&settings)));
+    let findings =
+        EarlierServices { connectors: connectors.into(), ..Default::default() }.changes();
+
+    for (step, expected) in [
+        ("replacing them in the sink", "connectors json, keys, plain."),
+        ("Rename one of the fields", "connectors plain, rounds."),
+        ("rounding it in the table", "connector plain."),
+        ("as BIGINT", "connector json."),
+        ("To get a decimal", "connectors avro, json, plain, rounds."),
+        ("format-version", "connector rounds."),
+        ("auth.type", "connector plain."),
+        ("buffer-bytes", "connectors avro, json, plain."),
+        ("name REFRESH", "connectors listed, shop."),
+        ("ADD TABLES", "connector listed."),
+        ("lag_ms", "connectors listed, secret, shop."),
+        ("beginning of the name", "connectors secret, shop."),
+        ("force=true", "connectors avro, json, keys, lenient, listed, shop."),
+        ("${file:PATH:KEY}", "connector secret."),
+    ] {
+        assert_eq!(affected(&findings, step), expected, "{step}");
+    }
+}
+
+#[test]
+fn a_server_is_listed_for_the_services_that_it_runs() {
+    let processes = [("node", &["connect", "registry", "sql"][..]), ("script", &["registry"])];
+    let processes = processes
+        .map(|(url, names)| (url.to_owned(), names.iter().map(|it| (*it).to_owned()).collect()));
+    let findings = EarlierServices { processes: processes.into(), ..Default::default() }.changes();
+
+    assert_eq!(affected(&findings, "listeners="), "server script.");
+    assert_eq!(affected(&findings, "copies.max.bytes"), "server node.");
+    assert_eq!(affected(&findings, "max.poll.records"), "");
+}
+
+#[test]
+fn a_principal_is_listed_if_its_acls_name_each_group_of_sql() {
+    let acls = [
+        ("User:each", "_headwater-sql-default-query_A", PatternType::Literal),
+        ("User:prefix", "_headwater-sql-", PatternType::Prefixed),
+        ("User:ready", "_headwater-sql-default-query_A", PatternType::Literal),
+        ("User:ready", "_headwater-sql-default-servers", PatternType::Literal),
+        ("User:other", "billing", PatternType::Literal),
+    ];
+    let acls = acls.map(|(principal, name, pattern_type)| AclBinding {
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Group,
+            name: name.to_owned(),
+            pattern_type,
+        },
+        entry: AccessControlEntry {
+            principal: principal.to_owned(),
+            host: "*".to_owned(),
+            operation: AclOperation::Read,
+            permission_type: AclPermissionType::Allow,
+        },
+    });
+    let access = Some(Access { group_acls: acls.into(), ..Access::default() });
+    let mut facts = Facts { access, ..Facts::default() };
+    assert_eq!(of_brokers(&facts), []);
+
+    facts.earlier.brokers.insert("1".to_owned(), Broker::default());
+    assert_eq!(affected(&of_brokers(&facts), "-servers"), "principal User:each.");
 }
