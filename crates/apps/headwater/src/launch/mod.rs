@@ -9,6 +9,7 @@ pub mod first_topics;
 pub mod former_tokens;
 pub mod hidden_overrides;
 pub mod port_file;
+pub mod reserved_port;
 
 use std::io::{self, Write as _};
 use std::os::fd::AsFd as _;
@@ -40,6 +41,7 @@ use ephemeral::Ephemeral;
 use first_definition::FirstDefinition;
 use first_topics::FirstTopic;
 use port_file::PortFile;
+use reserved_port::ReservedPort;
 
 /// The value of `--port-file` that means standard output.
 pub const STANDARD_OUTPUT: &str = "-";
@@ -131,6 +133,7 @@ async fn serve(
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
 
+    let saved_ports = ReservedPort::of_controllers([&config]);
     let record_validator = crate::services::record_validator(&config);
     let object_store = crate::object_store::open(&runtime, &config)?;
     let options =
@@ -149,6 +152,7 @@ async fn serve(
         Either3::Third(never) => match never {},
     };
     let took_ms = (runtime.now() - started).as_millis();
+    drop(saved_ports);
 
     logging::attach(&node.broker().loggers);
     complete(&mut this, &node);

@@ -4,7 +4,9 @@
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 
+use crate::living::Home;
 use crate::node::{Node, TestDir, log_of};
+use crate::released::in_namespace;
 
 /// The controller address in the log of the latest start, once it accepts connections.
 pub fn controller(folder: &TestDir) -> SocketAddr {
@@ -79,4 +81,44 @@ fn a_port_that_another_program_took_is_given_up_for_a_new_one() {
     stop_and_reserve(node, SocketAddr::new(first.ip(), second.parse().unwrap()));
     drop(taken);
     assert_eq!(started(&folder).port().to_string(), second, "the new one stays");
+}
+
+/// Makes the OS prefer `port` for the next listener without a port: Linux searches the lower half
+/// of its range first, and this is the only port there that is not excluded.
+fn prefer(port: u16) {
+    let set = |name: &str, value: String| {
+        std::fs::write(format!("/proc/sys/net/ipv4/{name}"), value).unwrap();
+    };
+    set("ip_local_port_range", format!("{} {}", port - 1, port + 1_998));
+    set("ip_local_reserved_ports", format!("{},{}-{}", port - 1, port + 1, port + 998));
+}
+
+#[test]
+#[ignore = "needs user namespaces"]
+fn no_other_listener_gets_a_saved_port() {
+    in_namespace("controller_port::no_other_listener_gets_a_saved_port", || {
+        // The second case has the port of the node that starts last, which the others must leave.
+        for (port, options, node) in [(20_001, "", "data"), (24_001, "--cluster 3", "data/node-3")]
+        {
+            let home = Home::new();
+            let data = home.path("data");
+            let start =
+                format!("start --listen 0 --background --data {} {options}", data.display());
+            let run = |line: &str| {
+                let (code, said) = home.run(line);
+                assert_eq!(code, 0, "{said}");
+            };
+            run(&start);
+            run("stop --all");
+
+            // No connection of the first run has used this port, so none lingers on it.
+            let file = home.path(node).join(".headwater_controller_port");
+            let saved = format!("CONTROLLER={port}\n");
+            std::fs::write(&file, &saved).unwrap();
+            prefer(port);
+            run(&start);
+            run("stop --all");
+            assert_eq!(std::fs::read_to_string(&file).unwrap(), saved, "{options}");
+        }
+    });
 }

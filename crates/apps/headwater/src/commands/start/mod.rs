@@ -15,7 +15,6 @@ mod join;
 mod member;
 mod private;
 mod protected_names;
-mod reserved_port;
 mod secure;
 mod services;
 mod several;

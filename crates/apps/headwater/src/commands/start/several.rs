@@ -23,7 +23,6 @@ use super::existing;
 use super::files::{self, PUBLIC};
 use super::in_sync;
 use super::member::{CONTROLLER, Member};
-use super::reserved_port::ReservedPort;
 use super::secure::{self, Secured};
 use super::services;
 use crate::cluster::VOTERS;
@@ -32,6 +31,7 @@ use crate::launch::companion::ChildCommand;
 use crate::launch::ephemeral::{self, Ephemeral};
 use crate::launch::first_definition::{FirstDefinition, Marker};
 use crate::launch::port_file::PortFile;
+use crate::launch::reserved_port::ReservedPort;
 use crate::launch::{self, Ready};
 use crate::launch::{banner, first_topics};
 use crate::nodes::{self, Running};
@@ -115,8 +115,7 @@ struct PreparedCluster {
     plan: Option<Plan>,
     is_new: bool,
     definition: Option<FirstDefinition>,
-    /// The ports of a new cluster's voters, which must stay reserved until the nodes have bound
-    /// them.
+    /// The ports of the controllers, which must stay reserved until the nodes have bound them.
     _controller_ports: Vec<ReservedPort>,
 }
 
@@ -186,7 +185,10 @@ fn prepare(
     let definition =
         arguments.preparations.definition.pending(root, first_start, arguments.quiet)?;
 
-    let ports = if is_new { format(&directories, &mut members, arguments)? } else { Vec::new() };
+    let ports = match is_new {
+        true => format(&directories, &mut members, arguments)?,
+        false => reserve_saved_ports(&directories, &members, arguments),
+    };
     if services.is_some() {
         let shared = members[0].services_to_share(&directories[0]);
         members.iter_mut().for_each(|member| member.shared_services = Some(shared.clone()));
@@ -200,6 +202,20 @@ fn prepare(
         definition,
         _controller_ports: ports,
     })
+}
+
+/// Keeps each node from getting another's controller port. A node whose configuration is invalid
+/// reports that itself.
+fn reserve_saved_ports(
+    directories: &[PathBuf],
+    members: &[Member],
+    arguments: &StartArguments,
+) -> Vec<ReservedPort> {
+    let configs = members.iter().zip(directories).filter_map(|(member, directory)| {
+        let secured = Secured::of(directory, arguments).ok()?;
+        configuration(directory, member, arguments, secured.as_ref()).ok()
+    });
+    ReservedPort::of_controllers(&Vec::from_iter(configs))
 }
 
 fn format(
