@@ -4,6 +4,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
+import default_jobs
 from shop import REVENUE, WAIT_S, Node, Shop, must_become_equal
 
 from harness.paths import HEADWATER
@@ -24,20 +25,26 @@ def must_list_workers(node: Node, expected: dict[Node, str]) -> None:
     must_become_equal(found, [[worker.id, kind] for worker, kind in expected.items()])
 
 
-def must_follow_an_order(shop: Shop) -> None:
+def must_follow_an_order(node: Node, shop: Shop) -> None:
     shop.sql("INSERT INTO orders SELECT COUNT(*) + 1, COUNT(*) % 3 + 1, 2.5 FROM orders")
     shop.must_have_revenue()
+    default_jobs.must_follow_a_note(node, shop)
 
 
 def the_release_creates_a_pipeline(nodes: list[Node], shop: Shop) -> None:
     shop.create_pipeline(nodes[0])
-    must_follow_an_order(shop)
+    default_jobs.create(nodes[0], shop)
+    must_follow_an_order(nodes[0], shop)
+
+
+def doctor_lists_what_the_upgrade_changes(nodes: list[Node], _: Shop) -> None:
+    default_jobs.must_be_listed(nodes[0])
 
 
 def the_first_upgraded_node_finds_the_others(nodes: list[Node], shop: Shop) -> None:
     upgrade(nodes[0])
     must_list_workers(nodes[0], {nodes[0]: "announced", nodes[1]: "silent", nodes[2]: "silent"})
-    must_follow_an_order(shop)
+    must_follow_an_order(nodes[0], shop)
 
 
 def one_creates_and_the_other_drops(creator: Node, other: Node, view_creator: Node, name: str, shop: Shop) -> None:
@@ -53,7 +60,7 @@ def one_creates_and_the_other_drops(creator: Node, other: Node, view_creator: No
     view_creator.sql(f"CREATE MATERIALIZED VIEW {name} AS {leaders};")
     output = creator.sql(f"CREATE INDEX {name}_total ON {name} (total); CREATE SINK {name} FROM {name} INTO {shop.url('writer')};")
     must("release" not in output, f"a statement warns of a release: {output}")
-    must_follow_an_order(shop)
+    must_follow_an_order(creator, shop)
     shop.must_equal(f"SELECT name, total FROM writer.{name}", f"WITH revenue AS ({REVENUE}) {leaders}")
     for node in [creator, other]:
         node.sql(f"REFRESH MATERIALIZED VIEW {name};")
@@ -81,7 +88,7 @@ def a_killed_worker_delays_a_column_list_only_for_its_session(nodes: list[Node],
     must_list_workers(nodes[0], {nodes[0]: "announced", nodes[1]: "silent"})
     nodes[1].shows("SELECT * FROM cards;", "carla")
     must("secret" not in nodes[1].headwater("consume", "bank.public.cards"), "the topic has a column that is not listed")
-    must_follow_an_order(shop)
+    must_follow_an_order(nodes[0], shop)
 
 
 def the_upgrade_completes(nodes: list[Node], shop: Shop) -> None:
@@ -91,16 +98,23 @@ def the_upgrade_completes(nodes: list[Node], shop: Shop) -> None:
     upgrade(nodes[1])
 
     must_list_workers(nodes[1], dict.fromkeys(nodes, "announced"))
-    must_follow_an_order(shop)
+    must_follow_an_order(nodes[0], shop)
     for node in nodes:
         node.must_become_healthy()
         for text in ["cannot apply command", "not a command", "refuses to change the SQL catalog"]:
             must(text not in node.said(), f"the log of {node.id} has '{text}'")
 
 
+def the_listed_changes_apply_and_are_no_longer_listed(nodes: list[Node], shop: Shop) -> None:
+    changes = default_jobs.upgrade_changes(nodes[0])
+    must(not changes, f"doctor lists changes after the upgrade: {changes}")
+    default_jobs.must_stop_and_continue_as_listed(nodes[0], shop)
+
+
 STEPS: list[Callable[[list[Node], Shop], None]] = [
-    the_release_creates_a_pipeline, the_first_upgraded_node_finds_the_others, the_release_applies_the_statements_of_this_build,
-    this_build_applies_the_statements_of_the_release, a_killed_worker_delays_a_column_list_only_for_its_session, the_upgrade_completes]
+    the_release_creates_a_pipeline, doctor_lists_what_the_upgrade_changes, the_first_upgraded_node_finds_the_others,
+    the_release_applies_the_statements_of_this_build, this_build_applies_the_statements_of_the_release,
+    a_killed_worker_delays_a_column_list_only_for_its_session, the_upgrade_completes, the_listed_changes_apply_and_are_no_longer_listed]
 
 
 def run(checks: Checks, work: Path) -> None:
@@ -110,6 +124,8 @@ def run(checks: Checks, work: Path) -> None:
         nodes = [Node(work / str(index)) for index in range(3)]
         for node in nodes:
             node.command[0] = os.environ["LAST_RELEASE_BINARY"]
+            # The Iceberg sink needs a directory that all workers share.
+            node.command += [f"--override=headwater.connect.allowed.paths={work}"]
             node.command += ["--join", nodes[0].bootstrap] if node is not nodes[0] else []
             stack.enter_context(node)
         wait_for(lambda: "survives the loss" in nodes[-1].said(), WAIT_S, "the cluster is not complete")
