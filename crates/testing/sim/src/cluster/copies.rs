@@ -28,16 +28,31 @@ pub(super) struct Assigned {
 pub(super) struct Damage {
     pub node: NodeId,
     pub folder: String,
-    /// The bytes of the corrupted batch, including the flipped bit; `None` if the injected damage
-    /// is missing batches.
-    pub batch: Option<Vec<u8>>,
+    /// `None` if the injected damage is missing batches.
+    pub batch: Option<FlippedBatch>,
+}
+
+pub(super) struct FlippedBatch {
+    /// The batch's bytes, including the flipped bit.
+    pub bytes: Vec<u8>,
+    pub next_offset: Offset,
 }
 
 impl Damage {
+    /// Whether the corrupted batch is below the replica's log start offset. No replica serves those
+    /// records, so their bytes stay as they are until the segment is deleted.
+    pub(super) fn is_below_log_start(&self, server: &Server) -> bool {
+        let Some(batch) = &self.batch else { return false };
+        let replicas = server.broker().map(|broker| broker.partitions.all()).unwrap_or_default();
+        replicas
+            .iter()
+            .any(|it| it.name.to_string() == self.folder && it.extent().0 >= batch.next_offset)
+    }
+
     /// Whether the corrupted batch is no longer in the replica's segments, because it was repaired,
     /// compacted away or deleted.
     pub(super) fn is_gone(&self, server: &Server) -> bool {
-        let Some(batch) = &self.batch else {
+        let Some(FlippedBatch { bytes: batch, .. }) = &self.batch else {
             // The injected damage removed batches, so there are no corrupt bytes to search for.
             // Treat it as repaired once the replica reports no damage. That is safe because the
             // simulation then compares the replica's whole log with the committed batches.
@@ -93,7 +108,7 @@ impl World {
         &mut self,
         partition: Assigned,
         node: NodeId,
-        batch: Option<Vec<u8>>,
+        batch: Option<FlippedBatch>,
     ) {
         let place =
             PartitionId { topic: partition.id.topic_id, partition: partition.id.partition.0 };

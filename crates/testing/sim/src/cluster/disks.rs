@@ -7,7 +7,7 @@ use headwater_base::Offset;
 use headwater_log::disk::{Disk, Fault as DiskError, FaultKind, MemDisk, Space, read_whole};
 use headwater_records::batches;
 
-use super::copies::Assigned;
+use super::copies::{Assigned, FlippedBatch};
 use super::fault::Fault;
 use super::world::World;
 use crate::history::PartitionId;
@@ -129,6 +129,7 @@ struct Target {
     path: String,
     position: u64,
     bytes: Vec<u8>,
+    next_offset: Offset,
 }
 
 /// Flips a bit in a closed segment of a long-lived topic, if another node has an intact copy.
@@ -144,7 +145,7 @@ pub(super) fn flip_bit(world: &mut World, server: &Server) {
     if targets.is_empty() {
         return;
     }
-    let Target { disk, path, position, mut bytes } = world.random.pick(&targets);
+    let Target { disk, path, position, mut bytes, next_offset } = world.random.pick(&targets);
     let place = PartitionId { topic: partition.id.topic_id, partition: partition.id.partition.0 };
     // Do not flip the base offset in a compacted log, whose offset gaps can make a wrong value
     // undetectable.
@@ -158,7 +159,7 @@ pub(super) fn flip_bit(world: &mut World, server: &Server) {
     ));
     disk.flip_bit(&path, 8 * position + bit).expect("the segment was just read");
     bytes[(bit / 8) as usize] ^= 1 << (bit % 8);
-    world.note_damage(partition, server.id(), Some(bytes));
+    world.note_damage(partition, server.id(), Some(FlippedBatch { bytes, next_offset }));
     world.count(|counts| counts.flipped_bits += 1);
 }
 
@@ -179,6 +180,7 @@ fn closed_batches(disk: &MemDisk, folder: &str, committed: Offset) -> io::Result
                 path: path.clone(),
                 position,
                 bytes: batch.bytes().to_vec(),
+                next_offset: batch.next_offset(),
             });
             position += batch.bytes().len() as u64;
         }

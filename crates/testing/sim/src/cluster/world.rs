@@ -225,9 +225,10 @@ impl World {
 
     fn lack(&self) -> Option<String> {
         let unrepaired = |it: &Damage| format!("{} on node {} is not repaired", it.folder, it.node);
+        let needs_repair = |it: &&Damage| !it.is_below_log_start(self.server(it.node));
         convergence::lack(&self.servers)
             .or_else(|| self.rejoining.map(|id| format!("node {id} has not become a voter again")))
-            .or_else(|| self.damaged.values().next().map(unrepaired))
+            .or_else(|| self.damaged.values().find(needs_repair).map(unrepaired))
     }
 
     async fn tick(&mut self) -> Result<(), Abort> {
