@@ -18,14 +18,14 @@ use crate::catalog::State;
 use crate::failure::Result;
 use crate::mutex::lock;
 use crate::server::Server;
-use crate::server::copies::LocalCopy;
+use crate::server::copies::{LocalCopy, SourceCuts};
 use crate::topics::offsets::{self, Range};
 use crate::topics::topic_settings::TopicSettings;
 
 const MIN_LAG: &str = "min.compaction.lag.ms";
 /// The lag that transactions need. It covers the life of a state and the build of a large copy.
 const TRANSACTION_LAG_MS: i64 = 300_000;
-/// How long a transaction waits for its source's topics to get that lag. The next one continues.
+/// How long a transaction waits for its source's topics to get that lag. The next one tries again.
 const PROTECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const CONCURRENT_TOPICS: usize = 16;
 
@@ -80,13 +80,12 @@ pub(crate) async fn protect_next_states(
 ) {
     let cuts = cuts_of(server, source);
     let topics = {
-        let protection = lock(&cuts.protection);
-        if protection.sequence == Some(state.sequence()) {
+        if lock(&cuts.protection).sequence == Some(state.sequence()) {
             return;
         }
+        // A known name may now be that of another topic.
         let is_own = |table: &&Collection| {
-            !protection.first_offsets.contains_key(&table.topic)
-                && Origin::of(server, state, table).is_some_and(|it| it.source.token == cuts.token)
+            Origin::of(server, state, table).is_some_and(|it| it.source.token == cuts.token)
         };
         Vec::from_iter(state.catalog.collections().filter(is_own).map(|it| it.topic.clone()))
     };
@@ -94,11 +93,8 @@ pub(crate) async fn protect_next_states(
     let all = stream::iter(topics).for_each_concurrent(CONCURRENT_TOPICS, |topic| {
         let cuts = &cuts;
         async move {
-            match protect(server, &topic).await {
-                Ok(offset) => _ = lock(&cuts.protection).first_offsets.insert(topic, offset),
-                Err(failure) => {
-                    tracing::debug!(topic, error = failure.message, "cannot delay compaction");
-                }
+            if let Err(failure) = protect(server, cuts, &topic).await {
+                tracing::debug!(topic, error = failure.message, "cannot delay compaction");
             }
         }
     });
@@ -107,13 +103,23 @@ pub(crate) async fn protect_next_states(
     }
 }
 
-/// Returns the offset from which on compaction has never run without the lag.
-async fn protect(server: &Server, topic: &str) -> Result<i64> {
-    raise_lag(server, topic, |_| TRANSACTION_LAG_MS).await?;
+/// Gives a topic the lag unless it has one of its own, and notes the offset from which on compaction
+/// has never run without it.
+async fn protect(server: &Server, cuts: &SourceCuts, topic: &str) -> Result<()> {
     let admin = server.context.clients().admin()?;
+    let settings = admin.topic_config(topic).await?;
+    if settings.iter().any(|it| it.name == MIN_LAG && it.is_default) {
+        lock(&cuts.protection).first_offsets.remove(topic);
+        raise_lag(server, topic, |_| TRANSACTION_LAG_MS).await?;
+    } else if lock(&cuts.protection).first_offsets.contains_key(topic) {
+        return Ok(());
+    }
+
     let ends =
         offsets::ends(&admin, [only_partition(topic)], IsolationLevel::ReadCommitted).await?;
-    Ok(ends.into_values().next().unwrap_or(i64::MAX))
+    let end = ends.into_values().next().unwrap_or(i64::MAX);
+    lock(&cuts.protection).first_offsets.insert(topic.to_owned(), end);
+    Ok(())
 }
 
 /// The least offset and the least timestamp of a record that compaction cannot have reached.

@@ -131,6 +131,31 @@ fn a_copy_that_is_built_during_a_transaction_has_its_state() {
 }
 
 #[test]
+fn a_transaction_delays_compaction_only_where_no_lag_is_set() {
+    const LAG: &str = "min.compaction.lag.ms";
+    let bank = Bank::start();
+    let (port, mut writer, admin) = (bank.serve(&[PATIENT]), bank.writer(), admin(&bank.broker));
+    let lag_of = |topic| {
+        let settings = block_on(admin.topic_config(topic)).unwrap();
+        settings.into_iter().find(|it| it.name == LAG).unwrap().value.unwrap()
+    };
+    block_on(admin.set_topic_config("savings", &[(LAG, Some("0"))])).unwrap();
+    writer.commit(transfer(1));
+
+    let (connection, read) = (port.connect(), format!("{BEGIN}; SELECT * FROM checking; COMMIT"));
+    connection.rows(&read);
+    eventually(|| lag_of("checking"), "300000".to_owned());
+    assert_eq!(lag_of("savings"), "0");
+
+    // As a topic that has been created again.
+    block_on(admin.set_topic_config("checking", &[(LAG, None)])).unwrap();
+    eventually(|| lag_of("checking"), "0".to_owned());
+    connection.rows("CREATE MATERIALIZED VIEW twice AS SELECT id, 2 * balance AS n FROM savings");
+    connection.rows(&read);
+    eventually(|| lag_of("checking"), "300000".to_owned());
+}
+
+#[test]
 fn a_prepared_lookup_sees_each_earlier_commit_and_never_goes_back() {
     let bank = Bank::start();
     let (port, mut writer) = (bank.serve(&[PATIENT]), bank.writer());
