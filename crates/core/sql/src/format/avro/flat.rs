@@ -237,7 +237,8 @@ mod tests {
                 [avro.to_owned(), format!(r#"["null",{avro}]"#), format!(r#"[{avro},"null"]"#)];
             fields.push(format!(r#"{{"name":"f{number}","type":{}}}"#, random.pick(&forms)));
 
-            let like = layout(if random.one_in(8) { random.pick(&AVRO_TYPES) } else { avro });
+            let other = *random.pick(&AVRO_TYPES);
+            let like = layout(if random.one_in(8) { other } else { avro });
             let ty = match &like.nodes[like.root] {
                 Node::Bytes(Type::Decimal { .. }, _) if random.one_in(3) => {
                     Type::decimal(3 + random.below(5) as u32, 1 + random.below(3) as u32)
