@@ -10,8 +10,8 @@ use headwater_columns::{
     Batch, BatchBuilder, Builder, Column, Datum, Kind, write_decimal_key, write_time_key,
 };
 
-use crate::decimal::Decimal;
 use crate::format::internal::{Input, write_value};
+use crate::scalar_datum;
 use crate::sortable;
 use crate::value::{Row, Value};
 
@@ -55,22 +55,10 @@ fn other<'a>(value: &Value, buffer: &'a mut Vec<u8>) -> Datum<'a> {
 #[inline]
 pub(crate) fn value(datum: Datum<'_>) -> Value {
     match datum {
-        Datum::Null => Value::Null,
-        Datum::Number(Kind::Boolean, slot) => Value::Boolean(slot != 0),
-        Datum::Number(Kind::Integer, slot) => Value::Integer(slot as i32),
-        Datum::Number(Kind::Double, slot) => Value::Double(f64::from_bits(slot.cast_unsigned())),
-        Datum::Number(Kind::Date, slot) => Value::Date(slot as i32),
-        Datum::Number(Kind::Time, slot) => Value::Time(slot as i32),
-        Datum::Number(Kind::Timestamp, slot) => Value::Timestamp(slot),
-        Datum::Number(Kind::Decimal { places, scale }, slot) => {
-            Value::Decimal(Decimal::from_digits(slot.into(), places, scale))
-        }
-        Datum::Number(_, slot) => Value::BigInt(slot),
-        Datum::Bytes(Kind::Text, text) => str::from_utf8(text).expect("a text is UTF-8").into(),
         Datum::Bytes(Kind::Other, bytes) => {
             Input(Datum::parts_of_other(bytes).1).value(0).expect("this process has written it")
         }
-        Datum::Bytes(_, bytes) => bytes.into(),
+        _ => scalar_datum::value(datum),
     }
 }
 

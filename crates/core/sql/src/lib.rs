@@ -47,6 +47,7 @@ mod record;
 mod reference;
 mod reserved;
 mod runtime;
+mod scalar_datum;
 mod sortable;
 mod temporal;
 mod timestamp;

@@ -8,10 +8,10 @@ use headwater_columns::{Datum, Kind};
 
 use super::read::Reader;
 use super::{Layout, Node};
-use crate::datums;
 use crate::format::logical::UNAVAILABLE_VALUE;
 use crate::format::resolution::Resolution;
 use crate::format::{InvalidText, find_field};
+use crate::scalar_datum;
 use crate::types::Type;
 use crate::value::Value;
 
@@ -135,7 +135,7 @@ impl FlatRecord {
     ) -> Option<()> {
         self.decode(record, row, |row, column, datum| {
             if !matches!((datum, wanted.get(column)), (Datum::Bytes(..), Some(false))) {
-                row[column].set(datums::value(datum));
+                row[column].set(scalar_datum::value(datum));
             }
         })
     }
@@ -291,7 +291,7 @@ mod tests {
                 }
 
                 let filled = values.iter_mut().zip(slots).filter(|(value, _)| value.is_null());
-                filled.for_each(|(value, datum)| *value = datums::value(datum));
+                filled.for_each(|(value, datum)| *value = scalar_datum::value(datum));
                 let general =
                     layout.read(&bytes, &resolution.record_type, &wanted, InvalidText::Refuse);
                 let expected = general.as_ref().ok().and_then(Value::as_slice).map(used);

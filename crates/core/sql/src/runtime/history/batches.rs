@@ -63,8 +63,7 @@ impl Batches {
     pub fn finish(&mut self) -> Option<Work> {
         let rows = (!self.rows.is_empty()).then(|| self.rows.finish())?;
         let len = self.origins[0].len();
-        let columns =
-            std::mem::take(&mut self.origins).map(Column::of_bigints);
+        let columns = std::mem::take(&mut self.origins).map(Column::of_bigints);
         Some(self.work(rows, (len > 0).then(|| Batch { columns: columns.into(), len })))
     }
 
