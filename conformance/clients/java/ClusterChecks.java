@@ -52,6 +52,7 @@ final class ClusterChecks {
     private static void awaitCount(String name, int expected) throws Exception {
         for (int i = 0; i < 200 && count(name) != expected; i++) Thread.sleep(20);
         Frame.equal(count(name), expected, "partitions");
+        Kafka.awaitLeaders(name, expected);
     }
 
     private static int node() throws Exception {

@@ -8,6 +8,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -30,7 +31,18 @@ final class Kafka {
         for (int i = 0; i < config.length; i += 2) configs.put(config[i], config[i + 1]);
         ADMIN.createTopics(List.of(new NewTopic(name, partitions, (short) 1).configs(configs))).all().get();
         awaitListed(name, true);
+        awaitLeaders(name, partitions);
         return name;
+    }
+
+    /**
+     * The reference lists a partition before it leads it. If it refuses an idempotent producer's first batch and accepts the
+     * second, it refuses the first forever (KAFKA-15591). ListOffsets is repeated until a leader answers.
+     */
+    static void awaitLeaders(String name, int partitions) throws Exception {
+        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+        for (int i = 0; i < partitions; i++) ends.put(new TopicPartition(name, i), OffsetSpec.latest());
+        ADMIN.listOffsets(ends).all().get();
     }
 
     /** The reference answers CreateTopics and DeleteTopics before its broker knows of it. */
