@@ -21,6 +21,7 @@ impl Entry for OffsetEntry {
         self.relative_offset == 0 && self.position == 0
     }
 
+    #[inline]
     fn decode(bytes: &[u8]) -> Self {
         let word = |at: usize| {
             u32::from_be_bytes([bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]])

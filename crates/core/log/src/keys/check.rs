@@ -11,6 +11,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as MapEntry;
+use std::ops::RangeInclusive;
 
 use headwater_base::Offset;
 use headwater_base::key_versions::{HEADER, SETTING, conflict_sentence, parse_version};
@@ -208,7 +209,7 @@ impl KeyIndex {
 }
 
 /// Builds an uncompressed batch, without a producer, from the records of a stored batch that have
-/// this key and an offset from `from` on. It is empty if there are none. The mark of the key's
+/// this key and one of these offsets. It is empty if there are none. The mark of the key's
 /// erasure becomes a tombstone of the key, so that a reader with an earlier state notices it.
 ///
 /// # Errors
@@ -216,9 +217,10 @@ impl KeyIndex {
 pub fn select_records(
     batch: &BatchView<'_>,
     key: &[u8],
-    from: Offset,
+    offsets: RangeInclusive<Offset>,
     scratch: &mut Scratch,
 ) -> Result<Vec<u8>, KeyError> {
+    let (from, to) = offsets.into_inner();
     let unreadable = |error| KeyError::Records(batch.base_offset, error);
     let mut space = Vec::new();
     let records = batch.records(scratch, &mut space, RECORDS_LIMIT).map_err(unreadable)?;
@@ -230,12 +232,15 @@ pub fn select_records(
     for record in records {
         let record = record.map_err(unreadable)?;
         let is_erasure = || Mark::of(&record) == Some(Mark::Erasure(KeyHash::of(key)));
-        if record.offset >= from
+        if (from..=to).contains(&record.offset)
             && (record.key == Some(key) || record.value.is_none() && is_erasure())
         {
             let headers: Vec<Header<'_>> = record.headers().collect();
             let delta = (record.offset - from) as i32;
             builder.append_at(delta, record.timestamp, Some(key), record.value, &headers);
+        }
+        if record.offset >= to {
+            break;
         }
     }
     Ok(builder.build())

@@ -15,7 +15,7 @@
 //! - The index and each run name the log that they were derived from by a [`LogMark`]. After a
 //!   truncation or a loss of records the mark no longer holds, and they are derived again.
 //! - A run has only entries below the high watermark, so an ordinary failover invalidates none.
-//! - Memory holds nothing of a run but its footer.
+//! - Memory holds nothing of a run but its footer and one small level of its tree.
 
 mod check;
 mod index;

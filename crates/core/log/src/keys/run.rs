@@ -10,7 +10,7 @@
 //! | entry | key hash (16 bytes), offset (8), version (8) |
 //! | footer | format, entries, first offset, end offset, its epoch, replay offset, partition count, thinned offset (8 each), CRC-32C |
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_key_marks::KeyHash;
@@ -32,6 +32,9 @@ const BLOCK_ENTRIES: usize = (BLOCK_BYTES - CRC_BYTES) / ENTRY_BYTES;
 const FOOTER_FIELDS: usize = 8;
 const FOOTER_BYTES: usize = 8 * FOOTER_FIELDS + CRC_BYTES;
 const WRITE_BYTES: usize = 64 * BLOCK_BYTES;
+/// The most entries of a run that stay in memory. A search then reads one block of a run with up to
+/// 260,000 entries, and two with up to 33 million.
+const RESIDENT_ENTRIES: u64 = 2_048;
 
 /// Whether a file in a partition directory belongs to the key index.
 #[must_use]
@@ -64,6 +67,8 @@ pub struct Run {
     pub(super) entries: u64,
     /// The number of entries in each level, from the leaves to the root.
     levels: Vec<u64>,
+    /// The entries of the level at which a search begins, once they have been read.
+    resident: OnceLock<Vec<Entry>>,
 }
 
 fn blocks_for(entries: u64) -> u64 {
@@ -118,12 +123,12 @@ impl Run {
         };
         let entries = entries.cast_unsigned();
         let is_whole = entries <= length && bytes_for(entries) == position;
-        Ok((is_whole && from < to && path.ends_with(&coverage.file_name())).then(|| Run {
-            file,
-            coverage,
-            entries,
-            levels: levels_for(entries),
-        }))
+        let is_valid = is_whole && from < to && path.ends_with(&coverage.file_name());
+        Ok(is_valid.then(|| Run::new(file, coverage, entries)))
+    }
+
+    fn new(file: Arc<dyn DiskFile>, coverage: Coverage, entries: u64) -> Run {
+        Run { file, coverage, entries, levels: levels_for(entries), resident: OnceLock::new() }
     }
 
     /// The name of the run's file in the partition directory.
@@ -155,13 +160,27 @@ impl Run {
     /// The number and the entries of the last leaf that begins before the key's `offset`, or else
     /// of the first leaf. The run must have entries.
     fn leaf_before(&self, key: KeyHash, offset: Offset) -> Result<(u64, Vec<Entry>), KeyError> {
+        let child = |firsts: &[Entry]| {
+            firsts.partition_point(|it| (it.key, it.offset) < (key, offset)).saturating_sub(1)
+                as u64
+        };
         let mut number = 0;
-        for level in (1..self.levels.len()).rev() {
-            let firsts = self.block(level, number)?;
-            let child = firsts.partition_point(|it| (it.key, it.offset) < (key, offset));
-            number = number * BLOCK_ENTRIES as u64 + child.saturating_sub(1) as u64;
+        if let Some(top) = (1..self.levels.len()).find(|it| self.levels[*it] <= RESIDENT_ENTRIES) {
+            number = child(self.resident(top)?);
+            for level in (1..top).rev() {
+                number = number * BLOCK_ENTRIES as u64 + child(&self.block(level, number)?);
+            }
         }
         Ok((number, self.block(0, number)?))
+    }
+
+    fn resident(&self, level: usize) -> Result<&[Entry], KeyError> {
+        if let Some(entries) = self.resident.get() {
+            return Ok(entries);
+        }
+        let blocks = (0..blocks_for(self.levels[level])).map(|number| self.block(level, number));
+        let entries = blocks.collect::<Result<Vec<_>, _>>()?.concat();
+        Ok(self.resident.get_or_init(|| entries))
     }
 
     /// The key's last entry that is `wanted`.
@@ -306,6 +325,6 @@ impl RunWriter {
         self.sync()?;
 
         let Self { file, coverage, entries, .. } = self;
-        Ok(Run { file, coverage, entries, levels: levels_for(entries) })
+        Ok(Run::new(file, coverage, entries))
     }
 }

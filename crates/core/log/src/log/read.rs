@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_base::Offset;
+use headwater_records::BatchView;
 
 use super::Log;
 use crate::disk::{DiskFile, ReadMode};
@@ -235,6 +236,19 @@ impl ReadPlan {
             .segments
             .binary_search_by_key(&slice.segment_base_offset, |segment| segment.base());
         at.is_ok_and(|at| self.segments[at].is_retired())
+    }
+
+    /// Reads the batch that has `offset` into `buffer`, and verifies it. This is quicker than
+    /// [`ReadPlan::resolve`], but returns `None` for whatever is unusual, such as a gap or damage.
+    #[must_use]
+    pub fn read_single<'b>(
+        &self,
+        offset: Offset,
+        buffer: &'b mut Vec<u8>,
+    ) -> Option<BatchView<'b>> {
+        let index = self.segments.partition_point(|it| it.base() <= offset).checked_sub(1)?;
+        let batch = self.segments[index].read_single(offset, self.size_of(index).ok()?, buffer)?;
+        (self.from <= offset && batch.last_offset() < self.upper).then_some(batch)
     }
 
     /// Resolves the read to a file region; see [`Log::read`].

@@ -150,7 +150,7 @@ impl Segment {
 
     /// Whether the batch ends at the index entry's offset. The addition is checked, because the
     /// header may be arbitrary bytes.
-    fn ends_at(&self, header: &BatchHeader, entry: OffsetEntry) -> bool {
+    pub(super) fn ends_at(&self, header: &BatchHeader, entry: OffsetEntry) -> bool {
         header.base_offset.0.checked_add(header.last_offset_delta.into())
             == Some(self.base.0 + i64::from(entry.relative_offset))
     }

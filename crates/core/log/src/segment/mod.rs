@@ -13,6 +13,7 @@ mod rebuild;
 pub(crate) mod recover;
 mod replace;
 pub(crate) mod scan;
+mod single;
 pub(crate) mod sync;
 pub(crate) mod time_bounds;
 mod timestamps;

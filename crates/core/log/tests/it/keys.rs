@@ -208,6 +208,20 @@ fn a_tree_of_several_levels_finds_each_key_without_the_log() {
 }
 
 #[test]
+fn a_search_descends_from_the_level_that_is_in_memory() {
+    let mut bench = Bench::new();
+    for batch in 0..270 {
+        let records = (batch * 1_000..).take(1_000).map(|number| (format!("k{number}"), 1));
+        bench.write(Written::Records(None, records.collect()));
+    }
+    bench.flush(Offset(270_000), Offset::ZERO);
+
+    for number in (0..270_000).step_by(191) {
+        assert_eq!(bench.offsets(&format!("k{number}"), KeyStart::Last, 9), [Offset(number)]);
+    }
+}
+
+#[test]
 fn a_merge_drops_what_compaction_has_removed() {
     let mut bench = large();
     let compacted_to = Offset(29_975);

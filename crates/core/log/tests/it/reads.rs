@@ -295,3 +295,41 @@ fn a_follower_that_copies_all_at_once_knows_each_aborted_transaction() {
         assert_eq!(aborted(&follower), aborted(&leader), "below {upper}");
     }
 }
+
+/// The base offset of the batch that a single read finds for each offset.
+fn read_singly(log: &Log) -> Vec<Option<i64>> {
+    let (end, mut buffer) = (log.log_end_offset(), Vec::new());
+    let plan = log.plan_read(Offset(0), end).unwrap().unwrap();
+    let read = |offset| plan.read_single(Offset(offset), &mut buffer).map(|it| it.base_offset.0);
+    (0..=end.0).map(read).collect()
+}
+
+#[test]
+fn a_single_read_finds_small_and_large_batches() {
+    let (disk, mut log) = filled(60);
+    let expected = Vec::from_iter((0..=120).map(|it| (it < 120).then_some(it / 2 * 2)));
+    assert_eq!(read_singly(&log), expected);
+    log.close().unwrap();
+    assert_eq!(read_singly(&open(&disk, small(), OpenContext::clean(NOW)).0), expected);
+
+    // Only the segment's first batch has no index entry.
+    let mut log = create(&MemDisk::new(), LogConfig::default());
+    for _ in 0..60 {
+        append(&mut log, Spec { value_len: 5_000, ..records(2) });
+    }
+    assert_eq!(read_singly(&log)[2..], expected[2..]);
+}
+
+#[test]
+fn a_single_read_returns_no_batch_whose_offset_or_records_are_damaged() {
+    let size = records(2).bytes().len() as u64;
+    let path = format!("{DIR}/{}", file_name(Offset(0), FileKind::Log));
+    // The last byte of the base offset, and one of a value.
+    for (batch, byte, bit) in (0..6).flat_map(|it| [(it, 7, 0), (it, 7, 1), (it, size - 5, 4)]) {
+        let (disk, log) = filled(60);
+        flip_bit(&disk, &path, batch * size + byte, bit);
+        let found = read_singly(&log);
+        assert_eq!(found[2 * batch as usize..][..2], [None, None], "batch {batch}, byte {byte}");
+        assert!((0..).zip(found).all(|(offset, it)| it.is_none_or(|base| base == offset / 2 * 2)));
+    }
+}

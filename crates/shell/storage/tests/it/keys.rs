@@ -315,6 +315,31 @@ fn lost_and_damaged_files_are_derived_again() {
 }
 
 #[test]
+fn a_page_can_end_within_a_batch() {
+    with_one(&[ON], |one| async move {
+        let store = Store::of(&one);
+        store.write(&["ada bob"; 5_000].join(" ")).await;
+        let expected = (0..5_000).map(|number| (2 * number, (number + 1).to_string()));
+        assert_eq!(store.read("ada", ALL), Ok((5_000, expected.collect())));
+    });
+}
+
+#[test]
+fn a_damaged_record_is_not_returned_under_a_new_checksum() {
+    with_one(&[ON], |one| async move {
+        let store = Store::of(&one);
+        store.write("ada@1").await;
+        store.write("bob@1").await;
+        let size = batch(BatchOptions::default(), "ada@1").len() as u64;
+        let file = one.disk.open("t-0/00000000000000000000.log", OpenMode::Existing).unwrap();
+        file.write_at(b"7", size - 1).unwrap();
+
+        assert_eq!(store.read("ada", ALL), Err(ErrorCode::CorruptMessage));
+        assert_eq!(store.history("bob", ALL), "1: 1@1");
+    });
+}
+
+#[test]
 fn the_last_version_outlives_default_retention_compaction_and_tombstone_expiry() {
     let defaults = [
         ("log.cleaner.backoff.ms", "100"),

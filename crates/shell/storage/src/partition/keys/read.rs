@@ -67,25 +67,27 @@ impl Partition {
 
         let (mut records, mut log_bytes, mut has_missed) = (Vec::new(), 0, false);
         let mut from = offsets.first().copied().unwrap_or(last.offset + 1);
-        for offset in offsets {
-            if offset < from {
-                continue;
-            }
-            let is_full = records.len() >= request.max_bytes.max(1) || log_bytes >= MAX_LOG_BYTES;
-            if is_full {
-                break;
-            }
-
-            let bytes = self.read_batches(offset, 0)?;
-            log_bytes += bytes.len();
-            from = offset + 1;
-            let before = records.len();
+        let plan = self.state().log.plan_read(from, Offset(i64::MAX)).ok().flatten();
+        let (mut unread, mut buffer) = (&offsets[..], Vec::new());
+        while let Some(&first) = unread.first()
+            && records.len() < request.max_bytes.max(1)
+            && log_bytes < MAX_LOG_BYTES
+        {
+            let batch = match plan.as_ref().and_then(|plan| plan.read_single(first, &mut buffer)) {
+                Some(batch) => Some(batch),
+                None => self.search_batch(first, &mut buffer)?,
+            };
+            log_bytes += batch.map_or(0, |batch| batch.size());
             // If the cleaner has removed the record's batch, this is a later and maybe aborted one.
-            if let Some(batch) = BatchView::parse(&bytes).ok().filter(|it| it.base_offset <= offset)
-            {
-                let selected = select_records(&batch, &request.key, offset, scratch);
+            let batch = batch.filter(|it| it.base_offset <= first);
+            let end = batch.map_or(first, |batch| batch.last_offset().max(first));
+            let (wanted, rest) = unread.split_at(unread.partition_point(|it| *it <= end));
+            (unread, from) = (rest, wanted[wanted.len() - 1] + 1);
+
+            let before = records.len();
+            if let Some(batch) = batch {
+                let selected = select_records(&batch, &request.key, first..=from + -1, scratch);
                 records.extend(selected.map_err(|_| ErrorCode::CorruptMessage)?);
-                from = batch.next_offset();
             }
             has_missed |= records.len() == before;
         }
@@ -104,6 +106,18 @@ impl Partition {
         let commit = self.commit_of(&mut state, last.decided_at);
         let next = (from <= last.offset).then_some(from);
         Ok(KeyRead { version: last.version, records, next, commit })
+    }
+
+    /// Reads the first batch that ends at or after `offset` as a fetch would. Its checksum is verified
+    /// here, because the client gets the records in a new batch.
+    fn search_batch<'b>(
+        self: &Arc<Self>,
+        offset: Offset,
+        buffer: &'b mut Vec<u8>,
+    ) -> Result<Option<BatchView<'b>>, ErrorCode> {
+        *buffer = self.read_batches(offset, 0)?;
+        let Ok(batch) = BatchView::parse(buffer) else { return Ok(None) };
+        batch.verify_crc().map(|()| Some(batch)).map_err(|_| ErrorCode::CorruptMessage)
     }
 
     /// The key's last record, the offsets of the first records to read, and the partition's last
