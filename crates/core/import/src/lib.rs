@@ -16,6 +16,7 @@ mod csv;
 mod error;
 mod escaped;
 mod export;
+mod flat_avro;
 mod importer;
 mod inference;
 mod json;

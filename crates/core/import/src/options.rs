@@ -1,9 +1,14 @@
 //! The options for importing a file's records into a topic, such as the input format and the source
 //! of the record keys.
 
-use headwater_schema::{DecimalForms, DecimalSeparator, RecordCodec, RecordError, SchemaId};
+use std::sync::Arc;
+
+use headwater_schema::{
+    AvroType, DecimalForms, DecimalSeparator, RecordCodec, RecordError, SchemaId,
+};
 use headwater_text::Charset;
 
+use crate::flat_avro::FlatRecord;
 use crate::{CellTypes, ErrorKind};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,9 +116,20 @@ impl Options {
 pub struct RegisteredSchema {
     pub id: SchemaId,
     pub codec: RecordCodec,
+    flat: Option<Arc<FlatRecord>>,
 }
 
 impl RegisteredSchema {
+    pub fn new(id: SchemaId, codec: RecordCodec) -> Self {
+        Self { id, codec, flat: None }
+    }
+
+    /// Encodes JSON faster if `root`, which must be the codec's type, is a record of scalars.
+    #[must_use]
+    pub fn with_avro_type(self, root: Option<AvroType<'_>>) -> Self {
+        Self { flat: root.and_then(FlatRecord::new).map(Arc::new), ..self }
+    }
+
     /// Encodes JSON text as a record key or value with this schema, prefixed with the schema id.
     pub fn encode(&self, json: &str) -> Result<Vec<u8>, RecordError> {
         self.encode_noting(json, &mut DecimalForms::default())
@@ -125,7 +141,12 @@ impl RegisteredSchema {
         json: &str,
         decimals: &mut DecimalForms,
     ) -> Result<Vec<u8>, RecordError> {
-        let mut bytes = self.codec.prefix(self.id);
+        let prefix = || self.codec.prefix(self.id);
+        if let Some(bytes) = self.flat.as_ref().and_then(|flat| flat.encode(json, prefix())) {
+            return Ok(bytes);
+        }
+
+        let mut bytes = prefix();
         *decimals = decimals.union(self.codec.encode_json(json, &mut bytes)?);
         Ok(bytes)
     }

@@ -91,7 +91,7 @@ fn hexadecimal_digits_and_null_are_not_read_as_the_base64_of_protobuf() {
 
     let import = |format, file: &str, skipped: &[&str]| {
         let options = Options {
-            value_schema: Some(RegisteredSchema { id: SchemaId::Id(1), codec: codec.clone() }),
+            value_schema: Some(RegisteredSchema::new(SchemaId::Id(1), codec.clone())),
             skipped_columns: skipped.iter().map(|it| (*it).to_owned()).collect(),
             ..without_schema(format)
         };

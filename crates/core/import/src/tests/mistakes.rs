@@ -30,7 +30,7 @@ fn the_header_row_of_a_concatenated_file_gets_a_warning() {
 #[test]
 fn a_record_without_a_key_does_not_get_one_silently() {
     let codec = Schema::parse(SchemaType::Avro, r#""string""#, &[]).and_then(|it| it.codec());
-    let key_schema = RegisteredSchema { id: SchemaId::Id(1), codec: codec.expect("valid") };
+    let key_schema = RegisteredSchema::new(SchemaId::Id(1), codec.expect("valid"));
     let import = |format, line| {
         let options = Options {
             key: Some(KeySource::Separator("=".to_owned())),

@@ -15,7 +15,7 @@ fn schema(text: &str) -> Option<RegisteredSchema> {
     let codec = Schema::parse(SchemaType::Json, text, &[])
         .and_then(|schema| schema.codec())
         .expect("valid");
-    Some(RegisteredSchema { id: SchemaId::Id(1), codec })
+    Some(RegisteredSchema::new(SchemaId::Id(1), codec))
 }
 
 fn keyed() -> Options {
@@ -165,7 +165,7 @@ fn the_cell_of_a_key_is_read_like_that_of_a_field() {
         |kind: SchemaType, text: &str, decimal_separator: Option<DecimalSeparator>, cell: &str| {
             let codec =
                 Schema::parse(kind, text, &[]).and_then(|schema| schema.codec()).expect("valid");
-            let key_schema = Some(RegisteredSchema { id: SchemaId::Id(1), codec: codec.clone() });
+            let key_schema = Some(RegisteredSchema::new(SchemaId::Id(1), codec.clone()));
             let options = Options { key_schema, decimal_separator, ..keyed() };
 
             match Importer::of_file(options, format!("city;n\n{cell};1").as_bytes()).next_record() {
@@ -325,7 +325,7 @@ fn avro(fields: serde_json::Value) -> Options {
     let fields = Vec::from_iter(fields.as_object().expect("an object").iter().map(field));
     let text = json!({"type": "record", "name": "R", "fields": fields}).to_string();
     let codec = Schema::parse(SchemaType::Avro, &text, &[]).and_then(|it| it.codec());
-    let schema = RegisteredSchema { id: SchemaId::Id(1), codec: codec.expect("valid") };
+    let schema = RegisteredSchema::new(SchemaId::Id(1), codec.expect("valid"));
     Options { value_schema: Some(schema), ..Options::default() }
 }
 

@@ -273,10 +273,8 @@ async fn registered(
     id: Option<i32>,
 ) -> Result<Option<RegisteredSchema>> {
     let Some(id) = id.map(SchemaId::Id) else { return Ok(None) };
-    Ok(Some(RegisteredSchema {
-        id,
-        codec: call.registry()?.codec(&topic_subject(topic, part), id).await?,
-    }))
+    let codec = call.registry()?.codec(&topic_subject(topic, part), id).await?;
+    Ok(Some(RegisteredSchema::new(id, codec)))
 }
 
 /// Produces the records. Fails if none was written.

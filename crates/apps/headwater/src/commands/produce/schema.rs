@@ -275,5 +275,5 @@ async fn open(
              another context than that of {subject}, or not at all."
         );
     }
-    Ok(RegisteredSchema { id, codec })
+    Ok(RegisteredSchema::new(id, codec).with_avro_type(schema.parsed().avro_type()))
 }
