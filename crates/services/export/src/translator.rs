@@ -38,6 +38,9 @@ pub struct SchemaTranslator {
     long_line: Option<u64>,
     has_reported_long: bool,
     has_reported_unconfirmed: bool,
+    records: u64,
+    /// The value of `records` when an earlier outcome last did not apply to a record.
+    deciding_records: u64,
 }
 
 struct Target {
@@ -81,11 +84,14 @@ impl SchemaTranslator {
             long_line: None,
             has_reported_long: false,
             has_reported_unconfirmed: false,
+            records: 0,
+            deciding_records: 0,
         }
     }
 
     /// Replaces the schema ids of a record where they mean something else in the target.
     pub async fn translate(&mut self, record: &mut Record, schemas: &Schemas) -> Result<(), Error> {
+        self.records += 1;
         for part in [Part::Key, Part::Value] {
             match self.replacement(record, part, schemas).await {
                 Ok(Some(registration)) => replace_id(record, part, registration),
@@ -99,6 +105,12 @@ impl SchemaTranslator {
     /// Whether one of the records so far needs a schema that the registry lacked.
     pub fn changes_registry(&self) -> bool {
         self.target.as_ref().is_some_and(|target| !target.registrar.notices.is_empty())
+    }
+
+    /// How many of the first records it takes to meet all schemas so far. The later ones only
+    /// repeat their outcomes, so they need not be read to register the schemas.
+    pub fn deciding_records(&self) -> u64 {
+        self.deciding_records
     }
 
     /// The notices since the last call.
@@ -154,6 +166,7 @@ impl SchemaTranslator {
         if let Some(replacement) = target.replacements.get(&key) {
             return Ok(*replacement);
         }
+        self.deciding_records = self.records;
 
         let outcome = match definition {
             Some(definition) => target.by_definition(&content, &meaning, definition, schemas).await,

@@ -27,8 +27,9 @@ use crate::remote::topic::Settings;
 enum Pass {
     /// Reads the input to find what would stop the import, and changes nothing.
     Check,
-    /// Registers the schemas, so that the registry cannot refuse one after the first record.
-    Register,
+    /// Registers the schemas, so that the registry cannot refuse one after the first record. It
+    /// ends after this many records.
+    Register(u64),
     Write,
 }
 
@@ -71,7 +72,7 @@ pub async fn run<'a>(
         file => file.filter(|_| needs_two_passes || may_have_title),
     };
 
-    let mut needs_registration = false;
+    let mut registration = None;
     if let Some(file) = &file {
         import.translator = translator(Mode::Check);
         import.read_ahead(file, Pass::Check).await?;
@@ -79,12 +80,12 @@ pub async fn run<'a>(
         import.check_retention().await?;
         import.check_marks().await?;
         import.warn_of_moving_keys().await?;
-        needs_registration = import.translator.as_ref().is_some_and(|it| it.changes_registry());
+        registration = import.registration();
     }
 
     import.translator = translator(Mode::Register);
-    if let Some(file) = file.as_ref().filter(|_| needs_registration) {
-        import.read_ahead(file, Pass::Register).await?;
+    if let Some((file, pass)) = file.as_ref().zip(registration) {
+        import.read_ahead(file, pass).await?;
     }
 
     match file {
@@ -120,6 +121,13 @@ struct Import<'a, 'w> {
 }
 
 impl Import<'_, '_> {
+    /// The pass for the schemas that the check has found missing, if any.
+    fn registration(&self) -> Option<Pass> {
+        let checked = self.translator.as_ref().filter(|it| it.changes_registry())?;
+        // Erased records are skipped from now on, so a later one may be the first with its schema.
+        Some(Pass::Register(if self.marks.has_any { u64::MAX } else { checked.deciding_records() }))
+    }
+
     /// Reads the rest of the file, and returns to the position that it shares with standard input.
     async fn read_ahead(&mut self, mut file: &File, pass: Pass) -> Result<(), Failure> {
         let start = file.stream_position().map_err(about_input)?;
@@ -129,16 +137,19 @@ impl Import<'_, '_> {
 
     async fn read(&mut self, input: &mut dyn BufRead, pass: Pass) -> Result<(), Failure> {
         let mut importer = Importer::new(self.options.clone());
-        let mut has_ended = false;
+        let (mut has_ended, mut records) = (false, 0);
 
-        loop {
+        while pass != Pass::Register(records) {
             let next = importer.next_record();
             for (line, warning) in importer.take_warnings().iter().filter(|_| pass == Pass::Write) {
                 eprintln!("Warning: line {line} {warning}");
             }
 
             match next {
-                Ok(Some(record)) => self.accept(record, &importer, pass).await?,
+                Ok(Some(record)) => {
+                    self.accept(record, &importer, pass).await?;
+                    records += 1;
+                }
                 Ok(None)
                     if has_ended && matches!(self.options.cell_types, CellTypes::Infer { .. }) =>
                 {
@@ -164,6 +175,7 @@ impl Import<'_, '_> {
                 }
             }
         }
+        Ok(())
     }
 
     async fn adopt_types(&mut self, importer: &Importer) -> Result<(), Failure> {

@@ -143,6 +143,37 @@ fn an_import_checks_the_target_before_its_first_write() {
 }
 
 #[test]
+fn the_schema_of_a_late_record_is_registered_before_the_first_write() {
+    let source = Cluster::start();
+    let target = Cluster::start();
+
+    source.create("t");
+    for name in ["early", "late"] {
+        let fields = [json!({"name": name, "type": "int"})];
+        let schema = json!({"type": "record", "name": name, "fields": fields});
+        source.register(name, &json!({"schema": schema.to_string()}));
+        source
+            .produce(&format!("t -p 0 --schema {name}"), &format!("{{\"{name}\":1}}\n").repeat(3));
+    }
+    let [export, _] = source.exports("t");
+
+    // The check cannot foresee this refusal.
+    let set_mode = |mode: &str| {
+        let body = json!({"mode": mode}).to_string();
+        assert!(target.http("PUT", "/registry/mode/late", &body).0);
+    };
+    set_mode("READONLY");
+    let (is_ok, output) = target.import(Reader::File, "t", &export);
+    assert!(!is_ok && output.contains("line 4") && output.contains("Nothing was"), "{output}");
+    assert_eq!(target.decoded("t"), [] as [Value; 0]);
+
+    set_mode("READWRITE");
+    let (is_ok, output) = target.import(Reader::File, "t", &export);
+    assert!(is_ok, "{output}");
+    assert_eq!(target.decoded("t"), source.decoded("t"));
+}
+
+#[test]
 fn an_import_refuses_records_that_retention_would_delete() {
     let cluster = Cluster::start();
     let lines = [0, 20].map(|days| {
