@@ -1,11 +1,12 @@
 //! How far a file has been read, and whether it is still the same file.
 
-use std::fs::{File, Metadata};
+use std::fs::Metadata;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 
 use headwater_connector_api::{ConnectError, Fields, Result};
 
+use super::content::Content;
 use crate::checksum;
 
 /// Above this size, the full comparison of a file that changes in place may be postponed. Otherwise
@@ -93,7 +94,12 @@ impl Cursor {
 
     /// Whether the file still starts with the bytes that were read earlier. With `postpones`, only
     /// the first and the last of them are compared.
-    pub fn matches(&self, file: &File, metadata: &Metadata, postpones: bool) -> io::Result<bool> {
+    pub fn matches(
+        &self,
+        file: &Content,
+        metadata: &Metadata,
+        postpones: bool,
+    ) -> io::Result<bool> {
         let position = self.next.position;
         if position > metadata.len()
             || self.checksum.is_some() && self.checksum != Some(checksum::of_ends(file, position)?)
@@ -118,7 +124,7 @@ impl Cursor {
         &self,
         next: Place,
         open_row: Option<Place>,
-        file: &File,
+        file: &Content,
         metadata: &Metadata,
     ) -> io::Result<Self> {
         let digest = match self.digest.filter(|_| self.next.position <= next.position) {

@@ -1,5 +1,6 @@
 //! The directory source: each row of the CSV and JSON Lines files in a directory is a record.
 
+mod content;
 mod csv;
 mod cursor;
 mod reader;

@@ -1,6 +1,6 @@
 //! Reads the next batch of records from one input file of the directory source connector.
 
-use std::fs::{File, Metadata};
+use std::fs::Metadata;
 use std::io;
 use std::sync::Arc;
 
@@ -10,6 +10,7 @@ use headwater_csv::{
     DELIMITERS, Dialect, MAX_TITLE_ROWS, Quoting, declared_delimiter, most_frequent_delimiter,
 };
 
+use super::content::Content;
 use super::csv::{Header, Rows, used};
 use super::cursor::{Cursor, Place};
 use super::row_error::RowError;
@@ -28,7 +29,7 @@ pub(super) struct Batch {
 
 pub(super) struct Reader<'a> {
     pub name: &'a str,
-    pub file: &'a File,
+    pub file: &'a Content,
     pub metadata: &'a Metadata,
     pub upload: Upload,
     /// Whether the full comparison with the bytes already read is left to a later call.
@@ -134,7 +135,7 @@ impl Reader<'_> {
         if stored.next.position <= text.position() {
             return Ok(None);
         }
-        text.seek(stored.next.position, stored.next.lines)?;
+        text.seek(stored.next.position, stored.next.lines);
         let Some(row) = stored.open_row else { return Ok(None) };
         match text.skip_rest_of_line()? {
             None => return Ok(Some(row)),
@@ -147,7 +148,7 @@ impl Reader<'_> {
                     self.name,
                     row.lines + 1
                 ));
-                text.seek(row.position, row.lines)?;
+                text.seek(row.position, row.lines);
             }
         }
         Ok(None)
@@ -197,7 +198,7 @@ impl Reader<'_> {
             };
             let line = line.to_owned();
             let guess = most_frequent_delimiter(&line, DELIMITERS);
-            text.seek(before.0, before.1).map_err(failed)?;
+            text.seek(before.0, before.1);
             if is_json {
                 return Ok(Some(Format::JsonLines));
             }
@@ -245,12 +246,12 @@ fn header_delimiter(text: &mut TextFile<'_>, rows: &mut Rows, guess: char) -> io
     let start = place(text);
     rows.next(text, Dialect::new(guess))?;
     let last_line = text.line_number;
-    text.seek(start.position, start.lines)?;
+    text.seek(start.position, start.lines);
     let mut header = String::new();
     for _ in start.lines..last_line {
         header += text.next()?.unwrap_or_default();
     }
-    text.seek(start.position, start.lines)?;
+    text.seek(start.position, start.lines);
     Ok(most_frequent_delimiter(&header, DELIMITERS))
 }
 
@@ -274,7 +275,7 @@ fn first_line_with_delimiter(
         };
         found = has_delimiter.then_some(text.line_number);
     }
-    text.seek(start.position, start.lines)?;
+    text.seek(start.position, start.lines);
     Ok(found)
 }
 

@@ -9,6 +9,7 @@ use headwater_connect_data::ErrorKind;
 use headwater_connector_api::{Context, Fields, Progress, Result, SourceBatch, SourceOffsets};
 
 use super::Settings;
+use super::content::Content;
 use super::cursor::{Cursor, FileStamp};
 use super::reader::{Reader, Shared};
 use super::upload::Upload;
@@ -132,6 +133,7 @@ impl Scanner {
         let Some((file, metadata)) = files::open(path).map_err(io_error("read", name))? else {
             return Ok(None);
         };
+        let file = Content::new(file, metadata.len()).map_err(io_error("read", name))?;
         let upload = Upload::of(&metadata, &self.settings).map_err(io_error("read", name))?;
         let partition = Fields::new()
             .with("directory", self.settings.directory.to_string())

@@ -1,48 +1,51 @@
 //! Reads the lines of a text file, and keeps the byte position that offsets store.
 
-use std::fs::File;
-use std::io::{self, BufReader, Read, Seek, SeekFrom, Take};
+use std::io::{self, BufReader};
 use std::os::unix::fs::FileExt;
 
 use headwater_text::{Cause, Charset, NotText};
 
+use super::content::{Content, Section};
 use super::upload::Upload;
 use crate::lines::{Lines, Units};
 
+const BUFFER_BYTES: u64 = 8 << 10;
+
 pub(super) struct TextFile<'a> {
-    file: &'a File,
+    file: &'a Content,
     /// The file's length when it was opened. Data appended later may be incomplete.
     length: u64,
     charset: Charset,
     pub upload: Upload,
-    lines: Lines<BufReader<Take<&'a File>>>,
+    lines: Lines<BufReader<Section<'a>>>,
     line: String,
     /// The number of the last line returned.
     pub line_number: u64,
 }
 
 fn lines_from(
-    mut file: &File,
+    content: &Content,
     range: std::ops::Range<u64>,
     charset: Charset,
     upload: Upload,
-) -> io::Result<Lines<BufReader<Take<&File>>>> {
+) -> Lines<BufReader<Section<'_>>> {
     let units = match charset {
         _ if charset == Charset::UTF_16LE => Units::Utf16Le,
         _ if charset == Charset::UTF_16BE => Units::Utf16Be,
         _ => Units::Bytes,
     };
-    file.seek(SeekFrom::Start(range.start))?;
-    Ok(Lines::new(
-        BufReader::new(file.take(range.end.saturating_sub(range.start))),
-        range.start,
-        units,
-        upload != Upload::Active,
-    ))
+    let (start, capacity) = (range.start, range.end.min(BUFFER_BYTES) as usize);
+    let input = BufReader::with_capacity(capacity, Section { content, range });
+    Lines::new(input, start, units, upload != Upload::Active)
 }
 
 impl<'a> TextFile<'a> {
-    pub fn open(file: &'a File, length: u64, named: Charset, upload: Upload) -> io::Result<Self> {
+    pub fn open(
+        file: &'a Content,
+        length: u64,
+        named: Charset,
+        upload: Upload,
+    ) -> io::Result<Self> {
         let mut start = [0; 4];
         let count = file.read_at(&mut start, 0)?;
         if let [b'P', b'K', 3, 4] | [0x1f, 0x8b, ..] | [0xd0, 0xcf, 0x11, 0xe0] = start {
@@ -52,7 +55,7 @@ impl<'a> TextFile<'a> {
         }
 
         let (charset, mark) = Charset::of_mark(&start[..count]).unwrap_or((named, 0));
-        let lines = lines_from(file, mark as u64..length, charset, upload)?;
+        let lines = lines_from(file, mark as u64..length, charset, upload);
         Ok(Self { file, length, charset, upload, lines, line: String::new(), line_number: 0 })
     }
 
@@ -71,10 +74,9 @@ impl<'a> TextFile<'a> {
         self.is_unterminated() && self.upload != Upload::Finished
     }
 
-    pub fn seek(&mut self, position: u64, line_number: u64) -> io::Result<()> {
-        self.lines = lines_from(self.file, position..self.length, self.charset, self.upload)?;
+    pub fn seek(&mut self, position: u64, line_number: u64) {
+        self.lines = lines_from(self.file, position..self.length, self.charset, self.upload);
         self.line_number = line_number;
-        Ok(())
     }
 
     /// Consumes the rest of a line, which may start inside a character. Returns whether it has any
