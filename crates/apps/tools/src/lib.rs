@@ -20,6 +20,7 @@ mod clients;
 pub mod cluster;
 mod cluster_tool;
 pub mod command_line;
+mod concurrent;
 mod configs;
 mod connection_log;
 pub mod console;

@@ -6,8 +6,6 @@
 //! `--print-metrics` shows only the number of records.
 
 use std::cell::{Cell, RefCell};
-use std::future::poll_fn;
-use std::task::Poll;
 use std::time::Duration;
 
 use headwater_client::config::Properties;
@@ -19,6 +17,7 @@ use crate::cluster::{block_on, load_client_properties};
 use crate::command_line::{
     DISPLAY_VERSION, HELP, exclude, help_or_version, key_values, require, require_one_of, usage,
 };
+use crate::concurrent::try_join_all;
 use crate::console::{Console, Stop, Thrown};
 use crate::java::{DateFormat, fixed4};
 use crate::jopt::{OptionSet, Row, flag, parse, takes, takes_maybe};
@@ -333,24 +332,4 @@ impl Run<'_> {
         console.line(line);
         console.flush();
     }
-}
-
-/// Runs futures concurrently, until all have succeeded or one has failed.
-async fn try_join_all(
-    futures: impl Iterator<Item = impl Future<Output = Result<(), Thrown>>>,
-) -> Result<(), Thrown> {
-    let mut running: Vec<_> = futures.map(Box::pin).collect();
-    poll_fn(|context| {
-        let mut outcome = Ok(());
-        running.retain_mut(|future| match future.as_mut().poll(context) {
-            Poll::Ready(Ok(())) => false,
-            Poll::Ready(Err(thrown)) => {
-                outcome = Err(thrown);
-                false
-            }
-            Poll::Pending => true,
-        });
-        if outcome.is_err() || running.is_empty() { Poll::Ready(outcome) } else { Poll::Pending }
-    })
-    .await
 }

@@ -158,4 +158,15 @@ fn the_requests_of_groups_and_doctor_do_not_grow_with_the_groups() {
     run(&node.address.to_string(), "doctor --interval-s 0", "");
     let of_doctor = requests(metrics) - after_groups;
     assert!((20.0..100.0).contains(&of_doctor), "{of_doctor}");
+
+    // Kafka's tool asks about each group, but lists the end offsets of all together.
+    let before = requests(metrics);
+    let line = format!("--describe --all-groups --bootstrap-server {}", node.address);
+    let described = output(&node, &format!("kafka-consumer-groups {line}"));
+    let rows = described.lines().filter(|line| line.starts_with('g'));
+    let rows = rows.map(|row| Vec::from_iter(row.split_whitespace().take(6)).join(" "));
+    let expected = (0..GROUPS).map(|it| format!("g{it:03} t 0 {it} {GROUPS} {}", GROUPS - it));
+    assert_eq!(Vec::from_iter(rows), Vec::from_iter(expected));
+    let of_tool = requests(metrics) - before;
+    assert!(of_tool < 4.5 * GROUPS as f64, "{of_tool}");
 }

@@ -1,6 +1,6 @@
 //! `--describe`: fetches the groups' state, members and offsets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_client::admin::{CommittedOffset, GroupDescription, IsolationLevel, OffsetSpec};
@@ -11,9 +11,13 @@ use headwater_protocol::messages::consumer_group_describe_response::Assignment;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 
 use super::print;
+use crate::concurrent::try_join_all;
 use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::OptionSet;
+
+/// How many groups are asked for their offsets at a time.
+const CONCURRENT_GROUPS: usize = 64;
 
 /// The printed fields of a group.
 pub(super) struct Group {
@@ -71,10 +75,7 @@ pub(super) async fn describe(
         }
         print::states(&groups, &coordinators, verbose, format, console);
     } else {
-        let mut rows = Vec::new();
-        for group in groups.values() {
-            rows.push(offset_rows(admin, group).await?);
-        }
+        let rows = offset_rows(admin, &Vec::from_iter(groups.values())).await?;
         print::offsets(&groups, &rows, verbose, format, console);
     }
     Ok(())
@@ -204,37 +205,56 @@ pub(crate) async fn committed_offsets(
     Ok(offsets)
 }
 
-async fn offset_rows(admin: &Admin, group: &Group) -> Result<Vec<OffsetRow>, Stop> {
-    let committed = committed_offsets(admin, &group.id).await?;
-    let mut members: Vec<&Member> =
-        group.members.iter().filter(|member| !member.assignment.is_empty()).collect();
-    members.sort_by_key(|member| std::cmp::Reverse(member.assignment.len()));
-    let mut rows = Vec::new();
-    let mut assigned = Vec::new();
-    for member in members {
-        let who = (member.id.clone(), member.host.clone(), member.client_id.clone());
-        rows.extend(rows_of(admin, member.assignment.clone(), &committed, Some(&who)).await?);
-        assigned.extend(member.assignment.iter().cloned());
+/// The rows of each group. The end offsets of all groups are listed together.
+async fn offset_rows(admin: &Admin, groups: &[&Group]) -> Result<Vec<Vec<OffsetRow>>, Stop> {
+    let mut tables = Vec::from_iter(groups.iter().map(|_| Vec::new()));
+    let chunks = groups.chunks(CONCURRENT_GROUPS).zip(tables.chunks_mut(CONCURRENT_GROUPS));
+    for (groups, tables) in chunks {
+        let read = async |(group, rows): (&&Group, &mut Vec<OffsetRow>)| {
+            *rows = rows_of(group, &committed_offsets(admin, &group.id).await?);
+            Ok(())
+        };
+        try_join_all(groups.iter().zip(tables).map(&read)).await?;
     }
-    let rest: Vec<TopicPartition> =
-        committed.keys().filter(|partition| !assigned.contains(partition)).cloned().collect();
-    if !rest.is_empty() {
-        rows.extend(rows_of(admin, rest, &committed, None).await?);
+
+    let partitions = BTreeSet::from_iter(tables.iter().flatten().map(|it| it.partition.clone()));
+    let ends = end_offsets(admin, Vec::from_iter(partitions)).await?;
+    for row in tables.iter_mut().flatten() {
+        row.end = ends.get(&row.partition).copied();
     }
-    Ok(rows)
+    Ok(tables)
 }
 
-async fn rows_of(
+/// A group's rows without their end offsets: those of each member, and then the unassigned ones.
+fn rows_of(group: &Group, committed: &BTreeMap<TopicPartition, CommittedOffset>) -> Vec<OffsetRow> {
+    let row = |partition: &TopicPartition, member: Option<&Member>| OffsetRow {
+        partition: partition.clone(),
+        committed: committed.get(partition).cloned(),
+        end: None,
+        member: member.map(|it| (it.id.clone(), it.host.clone(), it.client_id.clone())),
+    };
+
+    let mut members = Vec::from_iter(&group.members);
+    members.sort_by_key(|member| std::cmp::Reverse(member.assignment.len()));
+    let (mut rows, mut assigned) = (Vec::new(), BTreeSet::new());
+    for member in members {
+        let partitions = BTreeSet::from_iter(&member.assignment);
+        rows.extend(partitions.iter().map(|it| row(it, Some(member))));
+        assigned.extend(partitions);
+    }
+    rows.extend(committed.keys().filter(|it| !assigned.contains(it)).map(|it| row(it, None)));
+    rows
+}
+
+/// The end offsets of the partitions that have a leader.
+async fn end_offsets(
     admin: &Admin,
-    mut partitions: Vec<TopicPartition>,
-    committed: &BTreeMap<TopicPartition, CommittedOffset>,
-    member: Option<&(String, String, String)>,
-) -> Result<Vec<OffsetRow>, Stop> {
-    partitions.sort();
-    partitions.dedup();
+    partitions: Vec<TopicPartition>,
+) -> Result<BTreeMap<TopicPartition, i64>, Thrown> {
     let without_leader = super::targets::without_leader(admin, &partitions).await?;
-    let led = partitions.iter().filter(|it| !without_leader.contains(it));
-    let questions = led.map(|it| (it.clone(), OffsetSpec::Latest)).collect();
+    let without_leader = BTreeSet::from_iter(without_leader);
+    let led = partitions.into_iter().filter(|it| !without_leader.contains(it));
+    let questions = led.map(|it| (it, OffsetSpec::Latest)).collect();
     let mut ends = BTreeMap::new();
     for (partition, found) in admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await {
         let found = found.map_err(|error| {
@@ -243,11 +263,5 @@ async fn rows_of(
         })?;
         ends.insert(partition, found.offset);
     }
-    let row = |partition: TopicPartition| OffsetRow {
-        committed: committed.get(&partition).cloned(),
-        end: ends.get(&partition).copied(),
-        member: member.cloned(),
-        partition,
-    };
-    Ok(partitions.into_iter().map(row).collect())
+    Ok(ends)
 }
