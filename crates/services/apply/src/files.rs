@@ -1,6 +1,7 @@
 //! Reads a definition from a directory and those below it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::Read as _;
 use std::os::unix::fs::FileTypeExt as _;
@@ -29,7 +30,7 @@ struct ConnectorFile {
 /// Reads all files below `root`, or that one file. The error has the problems of all of them.
 pub fn load(root: &Path, conventions: &Conventions) -> Result<Definition> {
     let mut files = Vec::new();
-    collect(root, &mut BTreeSet::new(), &mut files)?;
+    collect(root, None, &mut BTreeSet::new(), &mut files)?;
 
     let mut definition = Definition::default();
     let mut errors = Vec::new();
@@ -53,7 +54,7 @@ pub fn load(root: &Path, conventions: &Conventions) -> Result<Definition> {
         return Err(Error::Refused(Vec::from_iter(errors.iter().map(Error::to_string)).join("\n")));
     }
 
-    unread.retain(|file| !file.canonicalize().is_ok_and(|it| schema_files.contains(&it)));
+    remove_files(&mut unread, schema_files);
     definition.notes.extend(unread.into_iter().filter_map(|file| note_unread(file)));
     if definition.is_empty() {
         let mut problems = definition.notes;
@@ -61,6 +62,13 @@ pub fn load(root: &Path, conventions: &Conventions) -> Result<Definition> {
         return Err(Error::Problems(problems));
     }
     Ok(definition)
+}
+
+/// Removes the files to which `others` lead. Most have the same path there, which is not resolved.
+fn remove_files(files: &mut Vec<&PathBuf>, mut others: BTreeSet<OsString>) {
+    files.retain(|file| !others.remove(file.as_os_str()));
+    let others = BTreeSet::from_iter(others.iter().filter_map(|it| fs::canonicalize(it).ok()));
+    files.retain(|file| !file.canonicalize().is_ok_and(|it| others.contains(&it)));
 }
 
 fn place_of(file: &Path) -> Place {
@@ -72,9 +80,16 @@ fn extension(file: &Path) -> String {
 }
 
 /// Lists the files in the order of their paths. Hidden entries are skipped, such as `.git` and the
-/// copies in a mounted ConfigMap. Links are followed, and nothing is listed twice.
-fn collect(path: &Path, seen: &mut BTreeSet<PathBuf>, files: &mut Vec<PathBuf>) -> Result<()> {
-    if !seen.insert(path.canonicalize().map_err(Error::of_file(path))?) {
+/// copies in a mounted ConfigMap. Links are followed, and nothing is listed twice. `real` is the
+/// resolved path, if it is known.
+fn collect(
+    path: &Path,
+    real: Option<PathBuf>,
+    seen: &mut BTreeSet<OsString>,
+    files: &mut Vec<PathBuf>,
+) -> Result<()> {
+    let real = real.map_or_else(|| path.canonicalize(), Ok).map_err(Error::of_file(path))?;
+    if !seen.insert(real.clone().into_os_string()) {
         return Ok(());
     }
     if seen.len() > MAX_FILES {
@@ -86,11 +101,14 @@ fn collect(path: &Path, seen: &mut BTreeSet<PathBuf>, files: &mut Vec<PathBuf>) 
     }
 
     let entries = fs::read_dir(path).and_then(Iterator::collect::<std::io::Result<Vec<_>>>);
-    let mut names =
-        Vec::from_iter(entries.map_err(Error::of_file(path))?.iter().map(|it| it.file_name()));
-    names.retain(|name| !name.as_encoded_bytes().starts_with(b"."));
+    let named =
+        |it: &fs::DirEntry| (it.file_name(), it.file_type().is_ok_and(|it| !it.is_symlink()));
+    let mut names = Vec::from_iter(entries.map_err(Error::of_file(path))?.iter().map(named));
+    names.retain(|(name, _)| !name.as_encoded_bytes().starts_with(b"."));
     names.sort();
-    names.iter().try_for_each(|name| collect(&path.join(name), seen, files))
+    names.iter().try_for_each(|(name, is_real)| {
+        collect(&path.join(name), is_real.then(|| real.join(name)), seen, files)
+    })
 }
 
 pub(crate) fn read_text(file: &Path) -> Result<String> {
@@ -206,7 +224,7 @@ fn line_of(text: &str, setting: &str) -> usize {
 }
 
 /// Replaces each subject's `schemaFile` with its text, and returns those files.
-fn read_schemas(definition: &mut Definition, errors: &mut Vec<Error>) -> BTreeSet<PathBuf> {
+fn read_schemas(definition: &mut Definition, errors: &mut Vec<Error>) -> BTreeSet<OsString> {
     let mut files = BTreeSet::new();
 
     for subject in definition.subjects.values_mut() {
@@ -217,7 +235,7 @@ fn read_schemas(definition: &mut Definition, errors: &mut Vec<Error>) -> BTreeSe
             Ok(text) => subject.schema = Some(SchemaSource::Text(text.replace("\r\n", "\n"))),
             Err(error) => errors.push(subject.place.problem(error.to_string()).into()),
         }
-        files.extend(file.canonicalize());
+        files.insert(file.into_os_string());
     }
     files
 }
@@ -236,4 +254,33 @@ fn note_unread(file: &Path) -> Option<Problem> {
         _ => return None,
     };
     Some(place_of(file).problem(format!("Skipped the file, because {reason}.")))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn a_file_is_the_same_under_each_of_its_paths() {
+        let directory = headwater_testkit::TempDir::new("definition");
+        let at = |name: &str| directory.join(name);
+        fs::create_dir_all(at("real/sub")).unwrap();
+        for name in ["real/b", "real/sub/c", "real/sub/d", "real/sub/e"] {
+            fs::write(at(name), "").unwrap();
+        }
+        for (link, target) in [("root", "real"), ("real/a", "sub/c"), ("real/sub/up", "..")] {
+            symlink(target, at(link)).unwrap();
+        }
+
+        let mut files = Vec::new();
+        collect(&at("root"), None, &mut BTreeSet::new(), &mut files).unwrap();
+        assert_eq!(files, ["root/a", "root/b", "root/sub/d", "root/sub/e"].map(at));
+
+        let mut unread = Vec::from_iter(&files);
+        let others = ["root/sub/c", "root/sub/../b", "root/sub/d", "root/missing"];
+        remove_files(&mut unread, others.map(|it| at(it).into_os_string()).into());
+        assert_eq!(unread, [&at("root/sub/e")]);
+    }
 }
