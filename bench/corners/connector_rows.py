@@ -7,15 +7,16 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from harness.results import must
 from inputs import write_lines
 from measuring import Job, Row, Shell, Site
-from record_rows import CONVERTS_CSV, CREATE, KCAT, KCAT_READS, KCAT_WRITES, ORDER
-from service_rows import DuckDb
+from record_rows import CONVERTS_CSV, CREATE, KCAT, KCAT_READ, KCAT_READS, KCAT_WRITES, ORDER, convert
+from service_rows import CURL, DuckDb
 
 TEXT = {"key.converter": "StringConverter", "value.converter": "StringConverter"}
 JSON = TEXT | {"value.converter": "JsonConverter", "value.converter.schemas.enable": "false"}
 PAGE_RECORDS = 1_000
 TABLE = 'psql $DATABASE -c "CREATE TABLE $NEW (LIKE purchases INCLUDING ALL)"'
-UPSERT = ("psql $DATABASE -c 'CREATE TEMP TABLE staged (LIKE purchases)' -c '\\copy staged FROM orders.csv CSV HEADER' "
-          '-c "INSERT INTO $NEW TABLE staged ON CONFLICT (id) DO UPDATE SET note = excluded.note"')
+KEYED_TABLE = 'psql $DATABASE -c "CREATE TABLE $NEW (k TEXT PRIMARY KEY, LIKE purchases)"'
+UPSERT = (f"{KCAT_READ} -t latest -K '\\t' | psql $DATABASE -c 'CREATE TEMP TABLE staged (k TEXT, value JSON)' -c '\\copy staged FROM pstdin' "
+          '-c "INSERT INTO $NEW SELECT k, it.* FROM staged, json_populate_record(NULL::purchases, value) it ON CONFLICT (k) DO UPDATE SET note = excluded.note"')
 
 
 def connect(site: Site, settings: Mapping[str, str], found: Callable[[], int], expected: int) -> None:
@@ -48,13 +49,18 @@ def file_sink(site: Site) -> None:
     file.unlink()
 
 
-def directory_source(rows: Callable[[Site], int], rows_per_file: int | None = None) -> Job:
+def directory_source(rows: Callable[[Site], int], rows_per_file: int | None = None, *, joins_files: bool = False) -> Job:
     def job(site: Site) -> None:
         header, *lines = (site.directory / "orders.csv").read_text().splitlines()[:rows(site) + 1]
         (site.directory / site.variables["NEW"]).mkdir()
         for first in range(0, len(lines), step := rows_per_file or len(lines)):
             write_lines(site, site.expand(f"$NEW/{first}.csv"), [header, *lines[first:first + step]])
-        source(site, JSON | {"connector.class": "DirectorySource", "directory": f"{site.directory}/$NEW", "topic": "$NEW"}, len(lines))
+        directory = f"{site.directory}/$NEW"
+        if joins_files:
+            directory += "/joined"
+            with site.timed():
+                site.sh("cd $NEW; mkdir joined; awk 'NR == 1 || FNR > 1' *.csv >joined/all.csv")
+        source(site, JSON | {"connector.class": "DirectorySource", "directory": directory, "topic": "$NEW"}, len(lines))
         site.sh("rm -r $NEW")
     return job
 
@@ -102,6 +108,14 @@ def http_source(site: Site) -> None:
                              "http.response.data.json.pointer": "/orders", "request.interval.ms": "100"}, int(site.variables["N"]))
 
 
+def convert_pages(site: Site) -> None:
+    """Unlike the source, it knows the URLs of all pages in advance."""
+    with http_server(site, []) as url, site.timed():
+        pages = " ".join(f"{url}/{first - 1}" for first in range(0, int(site.variables["N"]), PAGE_RECORDS))
+        site.sh(f"{CURL} {pages} >pages.json")
+    convert(site, f"SELECT unnest(orders, recursive := true) FROM read_json('{site.directory}/pages.json')")
+
+
 def statement(create: str, drop: str, found: Callable[[Site], int], before: str = "") -> Job:
     """A source or sink, of which `found` counts the rows."""
     def job(site: Site) -> None:
@@ -141,14 +155,15 @@ ROWS = [
     Row("File source", file_source, KCAT_WRITES),
     Row("File sink", file_sink, KCAT_READS),
     Row("Directory source, one CSV file", directory_source(lambda site: int(site.variables["N"])), CONVERTS_CSV),
-    Row("Directory source, files of two rows", directory_source(lambda site: 2 * site.count(100), 2), ("one file", directory_source(lambda site: 2 * site.count(100)))),
+    Row("Directory source, files of two rows", directory_source(lambda site: 2 * site.count(100), 2),
+        ("awk and one file", directory_source(lambda site: 2 * site.count(100), 2, joins_files=True))),
     Row("HTTP sink", http_sink, KCAT_READS),
-    Row("HTTP source", http_source, KCAT_WRITES),
+    Row("HTTP source", http_source, ("curl, DuckDB and kcat", convert_pages)),
     Row("Sink into the lake", statement("CREATE SINK $NEW FROM order_stream INTO 'iceberg:lake?commit-interval-ms=1000' TABLE $NEW;",
                                         "DROP SINK IF EXISTS $NEW DELETE TABLE;", lake_rows),
         ("DuckDB to Parquet", DuckDb("COPY order_stream TO '$FILE' (FORMAT parquet, COMPRESSION zstd)", "$N"))),
     Row("Sink into PostgreSQL", statement("CREATE SINK $NEW FROM order_table INTO '$DATABASE' TABLE $NEW;", "DROP SINK IF EXISTS $NEW DELETE TABLE;", inserted_rows),
-        ("COPY and upsert", Shell(UPSERT, "INSERT 0 $N", before=TABLE))),
+        ("kcat, COPY and upsert", Shell(UPSERT, "INSERT 0 $N", before=KEYED_TABLE))),
     Row("Source from PostgreSQL", statement("CREATE SOURCE of_$NEW FROM '$DATABASE' FOR TABLES ($NEW);", "DROP SOURCE IF EXISTS of_$NEW DELETE TOPICS;", captured_rows,
                                             f'{TABLE}; psql $DATABASE -c "INSERT INTO $NEW TABLE purchases"'),
         ("psql and kcat", Shell(f"psql -At $DATABASE -c 'SELECT to_json(purchases) FROM purchases' | {KCAT} -P -t $NEW", writes="$N", before=CREATE))),

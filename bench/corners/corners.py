@@ -4,7 +4,7 @@
 
 The small inputs are 5,000 JSON records in 12 partitions, 100 files, 50 schemas, and 10 topics or groups. A figure is the median CPU time of
 the client, the node, its services and PostgreSQL together. Where this script is the HTTP client or server, its own time is left out.
-The worst ratios come first. Each run checks its output, and the exit code is 1 if one is wrong. No time makes it fail. It needs jq and curl.
+The worst ratios come first. Each run checks its output, and the exit code is 1 if one is wrong. No time makes it fail. It needs jq, curl and zstd.
 """
 import argparse
 import math

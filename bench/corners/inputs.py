@@ -75,7 +75,9 @@ class RecordSite(Site):
             produce(self, topic, ((f"k{number}", value) for number, value in enumerate(values)), "consistent")
 
         self.sh("headwater produce avro --schema order.avsc <orders.jsonl; for it in orders avro; do headwater consume $it --export >$it.export; done")
-        self.variables["PARTITION"] = str(json.loads(self.sh("headwater consume orders --key k0 -n 1 --format json").read_text())["partition"])
+        self.variables["SCHEMA_ID"] = str(self.node.request("GET", "/registry/subjects/avro-value/versions/latest")["id"])
+        for name, selection in ("PARTITION", "orders --key k0"), ("ROW_PARTITION", "latest --key k1"):
+            self.variables[name] = str(json.loads(self.sh(f"headwater consume {selection} -n 1 --format json").read_text())["partition"])
         self.sh(f"psql $DATABASE -c 'CREATE TABLE purchases ({COLUMNS}, PRIMARY KEY (id))' -c '\\copy purchases FROM orders.csv CSV HEADER' -c 'VACUUM ANALYZE'")
 
         columns = COLUMNS.replace(" PRECISION", "")

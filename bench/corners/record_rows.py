@@ -19,27 +19,39 @@ KCAT_JSON = ("`kcat -J`", Shell(f"{KCAT_READ} -t orders -J", ORDER, "$N"))
 KCAT_KEY = ("kcat on its partition", Shell(f"{KCAT_READ} -t orders -p $PARTITION -K : | grep ^k0:", ORDER, "$HISTORY"))
 KCAT_SEARCH = ("kcat and grep", Shell(f"{KCAT_READ} -t orders | grep page-5", ORDER, "$TENTH"))
 INDEXED = ("indexed PostgreSQL", Shell("psql $DATABASE -c 'SELECT * FROM purchases WHERE id < 10'", ORDER, "$HISTORY"))
-CP = ("cp and sync", Shell("cp -r data/orders-* $NEW; sync -f $NEW; ls $NEW; rm -r $NEW", "orders-0", before="mkdir $NEW"))
+KCAT_COPIES = ("kcat to kcat", Shell(f"{KCAT_READ} -t orders | {KCAT} -P -t $NEW", writes="$N", before=CREATE))
+KCAT_DELETES = ("kcat on all partitions", Shell(f"partition=$({KCAT_READ} -t latest -f '%k %p\\n' | grep '^k1 ' | cut -d ' ' -f 2); "
+                                                f"echo k1: | {KCAT} -P -Z -K : -t $NEW -p $partition", writes="1", before=CREATE))
+
+# A backup is compressed, and has checksums that a restore verifies first.
+ARCHIVE = "tar c data/orders-* | zstd -1 >$NEW.zst; sha256sum $NEW.zst >$NEW.sum; sync $NEW.zst $NEW.sum"
+ARCHIVES = ("tar, zstd and sha256sum", Shell(f"{ARCHIVE}; cat $NEW.sum; rm $NEW.*", "zst"))
+EXTRACTS = ("sha256sum, zstd and tar", Shell("sha256sum -c $NEW.sum; zstd -dc $NEW.zst | tar xvC $NEW; sync -f $NEW; rm -r $NEW $NEW.*", "orders-0",
+                                             before=f"{ARCHIVE}; mkdir $NEW"))
 
 
 def kcat_range(name: str) -> tuple[str, Job]:
     return "kcat", Shell(f"{KCAT_READ} -t orders -o s@${name}_SINCE_MS -o e@${name}_UNTIL_MS", ORDER, "$RANGE")
 
 
-def convert_csv(site: Site) -> None:
-    """The orders of the CSV file as JSON records."""
+def convert(site: Site, query: str) -> None:
+    """Writes the orders that DuckDB selects as JSON records."""
     site.sh(CREATE)
     with duckdb.connect(config={"threads": 1}) as database, site.timed(is_own_work=True):
-        database.execute(f"COPY (FROM '{site.directory}/orders.csv') TO '{site.directory}/duckdb.out' (FORMAT json)")
+        database.execute(f"COPY ({query}) TO '{site.directory}/duckdb.out' (FORMAT json)")
         site.sh(f"{KCAT} -P -t $NEW -l duckdb.out")
     must(site.records(site.variables["NEW"]) == int(site.variables["N"]), "orders are missing")
 
 
-CONVERTS_CSV = ("DuckDB and kcat", convert_csv)
+CONVERTS_CSV = ("DuckDB and kcat", lambda site: convert(site, f"FROM '{site.directory}/orders.csv'"))
 
 
 def produce(options: str, file: str) -> Shell:
     return Shell(f"headwater produce $NEW {options} <{file}", writes="$N", before=CREATE)
+
+
+def python(arguments: str, file: str) -> tuple[str, Job]:
+    return "confluent-kafka", Shell(f"$PYTHON_PRODUCER $NEW {arguments} <{file}", writes="$N", before=CREATE)
 
 
 def consume(options: str, times: str = "$N") -> Shell:
@@ -80,10 +92,10 @@ def mirror(site: Site) -> None:
 ROWS = [
     Row("`produce`", produce("", "orders.jsonl"), KCAT_WRITES),
     Row("`produce` of JSON", produce("--input-format json", "orders.jsonl"), KCAT_WRITES),
-    Row("`produce` of Avro", produce("--schema order.avsc", "orders.jsonl"), KCAT_WRITES),
+    Row("`produce` of Avro", produce("--schema order.avsc", "orders.jsonl"), python("avro order.avsc $SCHEMA_ID", "orders.jsonl")),
     Row("`produce` of CSV", produce("--infer-types", "orders.csv"), CONVERTS_CSV),
-    Row("Import of a plain export", produce("--input-format export", "orders.export"), ("`topics copy`", copy("orders"))),
-    Row("Import of an Avro export", produce("--input-format export", "avro.export"), ("`topics copy`", copy("avro"))),
+    Row("Import of a plain export", produce("--input-format export", "orders.export"), python("export", "orders.export")),
+    Row("Import of an Avro export", produce("--input-format export", "avro.export"), python("export", "avro.export")),
     Row("`consume`", consume("orders"), KCAT_READS),
     Row("`consume --format json`", consume("orders --format json"), KCAT_JSON),
     Row("`consume --decode` of Avro", consume("avro --decode"), KCAT_JSON),
@@ -105,12 +117,12 @@ ROWS = [
     Row("`kafka-console-producer`", Shell("headwater kafka-console-producer --bootstrap-server $BOOTSTRAP_SERVERS --topic $NEW <orders.jsonl",
                                           writes="$N", before=CREATE), KCAT_WRITES),
     Row("`topics count`", Shell("headwater topics count orders | tr -d ,", r"\b$N\b"), KCAT_READS),
-    Row("`topics copy`", copy("orders"), ("kcat to kcat", Shell(f"{KCAT_READ} -t orders | {KCAT} -P -t $NEW", writes="$N", before=CREATE))),
+    Row("`topics copy`", copy("orders"), KCAT_COPIES),
     Row("`topics describe --details`", Shell("headwater topics describe orders --details", "Key format: text"), None, True),
-    Row("`topics delete-key`", Shell("headwater topics delete-key $NEW k1 --yes 2>&1", "1 record", before="headwater topics copy latest $NEW"), KCAT_KEY, True),
+    Row("`topics delete-key`", Shell("headwater topics delete-key $NEW k1 --yes 2>&1", "1 record", before="headwater topics copy latest $NEW"), KCAT_DELETES, True),
     Row("`redrive`", Shell("headwater redrive $NEW-letters --to $NEW --ignore-source --execute 2>&1 | tr -d ,", "Sent $N letters",
                            before=f"{CREATE}; headwater topics copy letters $NEW-letters"), ("`topics copy`", copy("letters"))),
-    Row("`backup`", Shell("headwater backup $NEW --topic orders 2>&1 | tr -d ,; rm -r $NEW", r"\b$N\b"), CP),
-    Row("`restore`", restore, CP),
-    Row("`mirror --exact`", mirror, CP),
+    Row("`backup`", Shell("headwater backup $NEW --topic orders 2>&1 | tr -d ,; rm -r $NEW", r"\b$N\b"), ARCHIVES),
+    Row("`restore`", restore, EXTRACTS),
+    Row("`mirror --exact`", mirror, KCAT_COPIES),
 ]

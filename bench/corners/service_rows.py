@@ -9,7 +9,7 @@ from harness.results import must
 from harness.services import OPENER
 from inputs import FIELDS, REPEATS, avro_schema, compact, order, write_lines
 from measuring import Job, Row, Shell, Site
-from record_rows import CREATE, INDEXED, KCAT, KCAT_JSON, KCAT_KEY, KCAT_READS, KCAT_SEARCH, KCAT_WRITES, ORDER, kcat_range
+from record_rows import CREATE, INDEXED, KCAT, KCAT_JSON, KCAT_KEY, KCAT_READ, KCAT_READS, KCAT_SEARCH, ORDER, convert, kcat_range
 
 CURL = "curl -sS --fail-with-body"
 JSON_V2 = "application/vnd.kafka.json.v2+json"
@@ -87,11 +87,20 @@ def subscribe(query: str, rows: str) -> Job:
     return job
 
 
-def rest_produce(site: Site) -> None:
+def write_requests(site: Site) -> None:
     values = (site.directory / "orders.jsonl").read_text().splitlines()
     for first in range(0, len(values), RECORDS_PER_REQUEST):
         records = ",".join(f'{{"value":{value}}}' for value in values[first:first + RECORDS_PER_REQUEST])
         write_lines(site, f"{first}.request", [f'{{"records":[{records}]}}'])
+
+
+def convert_requests(site: Site) -> None:
+    write_requests(site)
+    convert(site, f"SELECT unnest(records, recursive := true) FROM read_json('{site.directory}/*.request')")
+
+
+def rest_produce(site: Site) -> None:
+    write_requests(site)
     Shell(f"for it in *.request; do {CURL} $URL/rest/topics/$NEW -H 'Content-Type: {JSON_V2}' -d @$it; done", writes="$N", before=CREATE)(site)
 
 
@@ -140,7 +149,8 @@ ROWS = [
     Row("SQL: push query over HTTP", Shell(f"{CURL} $URL/sql/query-stream --json '{{\"properties\": {{\"auto.offset.reset\": \"earliest\"}}, "
                                            "\"sql\": \"SELECT * FROM order_stream EMIT CHANGES LIMIT '$N';\"}'", ORDER, "$N"), KCAT_JSON),
     Row("SQL: an early time range", psql("SELECT * FROM order_stream WHERE ROWTIME < $EARLY_UNTIL_MS", ORDER, "$RANGE"), kcat_range("EARLY"), True),
-    Row("SQL: a table's row by key", psql("SELECT * FROM order_table WHERE k = 'k1'", ORDER, "1"), INDEXED, True),
+    Row("SQL: a table's row by key", psql("SELECT * FROM order_table WHERE k = 'k1'", ORDER, "1"),
+        ("kcat on its partition", Shell(f"{KCAT_READ} -t latest -p $ROW_PARTITION -K : | grep ^k1:", ORDER, "1")), True),
     Row("SQL: a key's history with key versions", psql("SELECT * FROM event_stream WHERE k = 'k0'", ORDER, "$HISTORY"), INDEXED, True),
     Row("SQL: SUBSCRIBE to a table", subscribe("SELECT * FROM live_table", "$N"), POSTGRESQL_READS),
     Row("SQL: SUBSCRIBE to one key", subscribe("SELECT * FROM live_table WHERE k = 'k1'", "1"), INDEXED, True),
@@ -153,7 +163,7 @@ ROWS = [
     Row(f"SQL: {REPEATS} INSERTs of Avro", inserts("avro", "CREATE STREAM $NEW (k STRING KEY) WITH (KAFKA_TOPIC='$NEW', VALUE_FORMAT='AVRO');"), SINGLE_WRITES, True),
     Row("SQL: one INSERT of many rows", insert_rows, ("PostgreSQL", insert_rows_in_postgresql)),
 
-    Row("REST: produce", rest_produce, KCAT_WRITES),
+    Row("REST: produce", rest_produce, ("DuckDB and kcat", convert_requests)),
     Row("REST: consume", rest_consume, KCAT_READS),
     Row(f"REST: {REPEATS} writes through v3", rest_v3_writes, SINGLE_WRITES, True),
     *(Row(f"REST: {REPEATS} writes with schema text, {fields} fields", rest_avro_writes(fields, has_text=True),
