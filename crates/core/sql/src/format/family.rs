@@ -92,8 +92,8 @@ impl Family {
 
     /// Whether expressions that were planned for the type `declared` are right for this family.
     pub fn fits(self, declared: &Type) -> bool {
-        use Family::{Double, Postgres, Text, UnspecifiedText};
-        use PostgresType::{Char, Citext, Enum, Jsonb, MysqlEnum, Opaque, Real};
+        use Family::{Postgres, Text, UnspecifiedText};
+        use PostgresType::{Char, Citext, Enum, Jsonb, MysqlEnum, Opaque};
 
         // The declaration of an array does not have the specific type of its elements.
         if matches!(declared, Type::Array(_) | Type::Map(..)) {
@@ -102,9 +102,7 @@ impl Family {
 
         match (self, Family::of_type(declared)) {
             (UnspecifiedText, Text | Postgres(Char | Citext | Jsonb | Opaque))
-            | (Text | Postgres(Enum), Postgres(Enum | MysqlEnum))
-            // `MigrationCheck` stops at the first value that a REAL cannot hold.
-            | (Double, Postgres(Real)) => true,
+            | (Text | Postgres(Enum), Postgres(Enum | MysqlEnum)) => true,
             (written, declared) => written == declared,
         }
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_schema::SchemaId;
 use headwater_topology::Part;
 
+use super::migration::no_longer_real;
 use super::resolutions::Cache;
 use crate::collation::ColumnOrder;
 use crate::collection::Collection;
@@ -14,7 +15,7 @@ use crate::format::avro::Layout;
 use crate::format::path::element_type;
 use crate::format::resolution::Resolution;
 use crate::limits::MAX_PRECISION;
-use crate::types::{Field, Type};
+use crate::types::{Field, PostgresType, Type};
 use crate::value::{Row, Value};
 
 pub(super) struct CapturedColumns {
@@ -139,6 +140,10 @@ impl CapturedColumns {
     }
 
     pub fn note(&self, index: usize) -> Value {
+        if self.fields[index].ty == Type::Postgres(PostgresType::Real) {
+            return no_longer_real(&self.fields[index].name);
+        }
+
         let is_checked = self.texts.iter().any(|text| text.index == index);
         let what = if is_checked { "type or collation" } else { "type" };
         format!("The column {} has another {what}.", self.fields[index].name).into()

@@ -36,6 +36,10 @@ pub(super) fn corrected(
     Ok(row)
 }
 
+pub(super) fn no_longer_real(column: &str) -> Value {
+    format!("The column {column} is no longer a REAL.").into()
+}
+
 /// Whether a tombstone with these headers only removes a row's former key from the topic. Connect
 /// writes that header, and the row's record under its present key.
 pub(crate) fn removes_former_key(headers: &[headwater_topology::Header]) -> bool {
@@ -83,12 +87,11 @@ impl MigrationCheck {
         })
     }
 
+    /// Only the value shows this in a format other than Avro.
     fn widened_real(&self, row: &[Value]) -> Option<Value> {
         let is_wider = |number: f64| number.is_finite() && f64::from(number as f32) != number;
         self.real_columns.iter().find_map(|(index, name)| match row.get(*index)? {
-            Value::Double(number) if is_wider(*number) => {
-                Some(format!("The column {name} is no longer a REAL.").into())
-            }
+            Value::Double(number) if is_wider(*number) => Some(no_longer_real(name)),
             _ => None,
         })
     }

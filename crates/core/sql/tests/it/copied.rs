@@ -103,6 +103,22 @@ fn the_columns_of_whole_and_of_damaged_records_have_the_values_of_their_rows() {
 }
 
 #[test]
+fn a_real_that_has_become_a_double_is_read_by_no_query_that_uses_it() {
+    let mut world = table(true);
+    let mut table = world.catalog.collection("T").expect("created").clone();
+    let capture = table.capture.as_mut().expect("it is captured");
+    capture.postgres_types.insert("D".to_owned(), PostgresType::Real);
+    let change = Change::Create { source: table.into(), query: None, replace: true };
+    world.catalog.apply(&Command::from(change)).expect("the columns are the same");
+
+    let record = &world.topics["t"].records[0];
+    for encoder in [None, Some(0), Some(1)] {
+        assert_eq!(result(&world, "(SELECT d FROM t)", record, encoder), None);
+    }
+    assert!(result(&world, "(SELECT i FROM t)", record, None).is_some());
+}
+
+#[test]
 fn a_row_has_the_key_of_its_tombstone_and_of_its_lookup() {
     let world = table(true);
     let keys = RowKeys::new(world.catalog.collection("T").unwrap(), &world.host).unwrap();
