@@ -209,6 +209,8 @@ pub enum ValueErrorKind {
     DivisionByZero,
     /// A scalar subquery has several rows.
     Cardinality,
+    /// A text has the form of a date, but the calendar has no such day.
+    NoSuchDay,
 }
 
 impl ValueError {
@@ -253,9 +255,15 @@ impl ValueError {
     pub(crate) fn of_text(text: &str) -> ValueError {
         use ValueErrorKind::*;
         let (name, message) = text.split_once(' ').expect("it begins with its kind");
-        let kinds = [Malformed, Mismatch, OutOfRange, Limit, DivisionByZero, Cardinality];
+        let kinds =
+            [Malformed, Mismatch, OutOfRange, Limit, DivisionByZero, Cardinality, NoSuchDay];
         let kind = kinds.into_iter().find(|kind| format!("{kind:?}") == name);
         ValueError::new(kind.unwrap_or(Argument), message.to_owned())
+    }
+
+    pub(crate) fn with_kind(mut self, kind: ValueErrorKind) -> ValueError {
+        self.0.kind = kind;
+        self
     }
 
     pub(crate) fn with_source(

@@ -127,6 +127,7 @@ fn value_state(error: &ValueError) -> &'static str {
         ValueErrorKind::Malformed | ValueErrorKind::Mismatch => state::INVALID_TEXT_REPRESENTATION,
         ValueErrorKind::Argument => state::INVALID_PARAMETER_VALUE,
         ValueErrorKind::OutOfRange => state::NUMERIC_VALUE_OUT_OF_RANGE,
+        ValueErrorKind::NoSuchDay => state::DATETIME_FIELD_OVERFLOW,
         ValueErrorKind::Limit => state::PROGRAM_LIMIT_EXCEEDED,
         ValueErrorKind::DivisionByZero => state::DIVISION_BY_ZERO,
         ValueErrorKind::Cardinality => state::CARDINALITY_VIOLATION,

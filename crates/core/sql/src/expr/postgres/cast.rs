@@ -9,7 +9,7 @@ use super::{
 };
 use crate::builtins::Bound;
 use crate::cast::{self, fit_decimal, invalid, parse_boolean, parse_decimal};
-use crate::error::ValueError;
+use crate::error::{ValueError, ValueErrorKind};
 use crate::expr::{Expr, standard};
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
@@ -52,7 +52,7 @@ pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
         (Value::String(json), Type::Integer | Type::BigInt) if *from == JSONB => {
             from_decimal(parse_decimal(json).ok_or_else(|| invalid(json, to))?, to)
         }
-        (Value::String(text), _) => parse(text.trim_ascii(), to).ok_or_else(|| invalid(text, to)),
+        (Value::String(text), _) => parse(text.trim_ascii(), to).ok_or_else(|| unparsed(text, to)),
         (_, Type::String) => to_text(value, from).map(Value::from),
         (Value::Date(_) | Value::Timestamp(_), _) => time::convert(value, to),
         (_, &INTERVAL) => Interval { micros: integer(value), ..Interval::default() }.to_value(),
@@ -163,6 +163,22 @@ fn from_integer(number: Option<i64>, to: &Type) -> Outcome {
         _ => number.map(Value::BigInt),
     };
     value.ok_or_else(|| out_of_range(to))
+}
+
+/// The error for a text that [`parse`] refuses. PostgreSQL tells a wrong form from a wrong value.
+fn unparsed(text: &str, to: &Type) -> ValueError {
+    use std::num::IntErrorKind::{NegOverflow, PosOverflow};
+
+    let (error, text) = (invalid(text, to), text.trim_ascii());
+    let overflows =
+        text.parse::<i32>().is_err_and(|it| matches!(it.kind(), NegOverflow | PosOverflow));
+    match to {
+        Type::Integer | Type::BigInt if overflows => error.with_kind(ValueErrorKind::OutOfRange),
+        _ if (*to == Type::Date || is_timestamp(to)) && time::has_no_such_day(text) => {
+            error.with_kind(ValueErrorKind::NoSuchDay)
+        }
+        _ => error,
+    }
 }
 
 fn parse(text: &str, to: &Type) -> Option<Value> {

@@ -190,10 +190,14 @@ pub(super) fn chr(args: &[Value], _: &Type) -> Outcome {
     Ok(letter.to_string().into())
 }
 
-/// The text in which PostgreSQL prints a UUID, and in which one is captured.
+/// The text in which PostgreSQL prints a UUID, and in which one is captured. It also reads one in
+/// braces, and with a hyphen after any group of four digits.
 pub(super) fn uuid(text: &str) -> Outcome {
+    let text = text.strip_prefix('{').and_then(|it| it.strip_suffix('}')).unwrap_or(text);
+    let has_groups = text.split('-').all(|it| !it.is_empty() && it.len().is_multiple_of(4));
+
     let digits = text.replace('-', "").to_ascii_lowercase();
-    if digits.len() != 32 || !digits.bytes().all(|it| it.is_ascii_hexdigit()) {
+    if !has_groups || digits.len() != 32 || !digits.bytes().all(|it| it.is_ascii_hexdigit()) {
         return Err(ValueError::mismatch("The text is no UUID."));
     }
     Ok([0..8, 8..12, 12..16, 16..20, 20..32].map(|group| &digits[group]).join("-").into())

@@ -68,7 +68,12 @@ pub(super) fn convert(value: &Value, to: &Type) -> Outcome {
         (_, Type::Date) => Value::Date(instant(value)?.div_euclid(DAY) as i32),
         (_, Type::Time) => instant(value)?.rem_euclid(DAY).into(),
         (Value::Timestamp(_), _) => value.clone(),
-        _ => Value::Timestamp(instant(value)?),
+        // A comparison with a timestamp casts every date, so this has no limit of years.
+        _ => Value::Timestamp(match with_own_infinity(value) {
+            Value::Date(i32::MAX) => i64::MAX,
+            Value::Date(i32::MIN) => i64::MIN,
+            date => integer(&date).checked_mul(DAY).ok_or_else(|| out_of_range(to))?,
+        }),
     })
 }
 
@@ -111,12 +116,23 @@ pub(super) fn parse_clock(text: &str) -> Option<i64> {
 /// Parses a date that begins with its year, such as `2024-01-31`, `2024/1/31` or `20240131`. The
 /// meaning of the others depends on a setting of PostgreSQL.
 fn parse_date(text: &str) -> Option<i32> {
+    let [year, month, day] = date_fields(text)?;
+    temporal::days(year, month, day)
+}
+
+fn date_fields(text: &str) -> Option<[i64; 3]> {
     let [year, month, day] = match Vec::from_iter(text.splitn(3, ['-', '/']))[..] {
         [year, month, day] if year.len() == 4 => [year, month, day],
         [_] if text.len() == 8 => [text.get(..4)?, text.get(4..6)?, text.get(6..)?],
         _ => return None,
     };
-    temporal::days(digits(year)?, digits(month)?, digits(day)?)
+    Some([digits(year)?, digits(month)?, digits(day)?])
+}
+
+/// Whether a text begins with the form of a date that does not exist, such as `2023-02-29`.
+pub(super) fn has_no_such_day(text: &str) -> bool {
+    let date = text.split(['T', ' ']).next().unwrap_or_default();
+    date_fields(date).is_some() && parse_date(date).is_none()
 }
 
 pub(super) fn parse(text: &str, ty: &Type) -> Option<Value> {
@@ -196,14 +212,18 @@ const ABBREVIATIONS: [(&str, i8); 8] = [
 
 /// AT TIME ZONE. The type of the result gives the direction.
 pub(super) fn at_time_zone(args: &[Value], ty: &Type) -> Outcome {
-    let (name, micros) = (string(&args[0]), instant(&args[1])?);
+    let name = string(&args[0]);
     let zone = match ABBREVIATIONS.iter().find(|it| it.0.eq_ignore_ascii_case(name)) {
         Some(&(_, hours)) => Some(TimeZone::fixed(tz::offset(hours))),
         None if let Some(own) = name.strip_prefix(session_zone::PREFIX) => session_zone::rules(own),
         None => TimeZone::get(name).ok().filter(|_| name.contains('/')),
     };
     let zone = zone.ok_or_else(|| unsupported("time zone", name))?;
+    if matches!(args[1], Value::Timestamp(i64::MIN | i64::MAX)) {
+        return Ok(args[1].clone());
+    }
 
+    let micros = instant(&args[1])?;
     let shifted = Timestamp::from_second(micros.div_euclid(SECOND)).ok().and_then(|time| {
         if *ty != TIMESTAMPTZ {
             return Some(micros + i64::from(zone.to_offset(time).seconds()) * SECOND);

@@ -94,6 +94,44 @@ fn columns_have_the_types_of_their_database() {
 }
 
 #[test]
+fn a_uuid_has_the_spellings_of_postgresql() {
+    let mut world = with_captured_table();
+    world.produce("t", record(2, Some(ROWS[2]))).unwrap();
+    for (text, is_valid) in [
+        ("{a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11}", true),
+        ("a0ee-bc99-9c0b-4ef8-bb6d-6bb9-bd38-0a11", true),
+        ("{A0EEBC99-9c0b4ef8-bb6d6bb9-bd380a11}", true),
+        ("{a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", false),
+        ("a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11-", false),
+        ("a0-eebc999c0b4ef8bb6d6bb9bd380a11", false),
+    ] {
+        let rows = select(&world, &format!("(SELECT id FROM t WHERE u = '{text}')"), usize::MAX);
+        assert_eq!(rows.ok().map(|it| it.len()), is_valid.then_some(1), "{text}");
+    }
+}
+
+#[test]
+fn every_date_compares_with_a_timestamp() {
+    let mut world = world(["t (id INT PRIMARY KEY, d DATE)"], 1);
+    // As a source writes `-infinity`, 44 BC, 2024-02-29, a day after the year 9999, and `infinity`.
+    let days = [-2_147_472_691, -735_160, 19_782, 3_000_000, 2_146_033_979];
+    for (id, day) in days.into_iter().enumerate() {
+        world.produce("t", record(id, Some(&format!(r#"{{"d":{day}}}"#)))).unwrap();
+    }
+
+    for (condition, count) in [
+        ("d = TIMESTAMP '2024-02-29'", 1),
+        ("d < TIMESTAMP '2024-02-29 01:00'", 3),
+        ("d > TIMESTAMPTZ '2024-02-29'", 2),
+        ("d = TIMESTAMP 'infinity'", 1),
+        ("CASE WHEN id = 0 THEN d::timestamp AT TIME ZONE 'Asia/Tokyo' = '-infinity' END", 1),
+    ] {
+        let query = format!("(SELECT id FROM t WHERE {condition})");
+        assert_eq!(select(&world, &query, usize::MAX).expect(&query).len(), count, "{query}");
+    }
+}
+
+#[test]
 fn the_removal_of_a_former_key_deletes_no_row_of_a_push_query() {
     let mut session = Session::new();
     session.world = with_captured_table();
