@@ -116,6 +116,9 @@ pub struct Tuning {
     /// Whether a view holds its results back while it cannot compute a row. A release before format
     /// 5 would lose them, and so would a later start without this.
     pub holds_results: bool,
+    /// For how long the topics of the query's tables keep a tombstone, and so the query the position
+    /// of a deleted row.
+    pub tombstone_life_ms: i64,
 }
 
 /// Part of a query plan: a source stream or table, and the sequence of operations, such as filters

@@ -195,10 +195,10 @@ pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<us
     }
 }
 
-/// What becomes of an Avro or Protobuf string that is not UTF-8.
+/// What becomes of a string that is not UTF-8.
 #[derive(Clone, Copy)]
 pub(crate) enum InvalidText {
-    /// It gets U+FFFD, as in Java. The stored results of persistent queries depend on that.
+    /// It gets U+FFFD, as in Java. No result may depend on such a string.
     Replace,
     /// Its record is unreadable.
     Refuse,
@@ -206,7 +206,7 @@ pub(crate) enum InvalidText {
 
 impl InvalidText {
     #[inline]
-    fn read(self, bytes: &[u8]) -> Outcome {
+    pub(crate) fn read(self, bytes: &[u8]) -> Outcome {
         match (self, str::from_utf8(bytes)) {
             (_, Ok(text)) => Ok(text.into()),
             (InvalidText::Replace, Err(_)) => Ok(internal::text(bytes)),

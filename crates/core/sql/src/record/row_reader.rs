@@ -362,6 +362,9 @@ impl RowReader {
     fn decode(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let row = match self.spec.format {
             _ if self.columns.is_empty() => Ok(Row::new()),
+            Format::Kafka if self.record_type == Type::String && self.is_wanted(0) => {
+                self.invalid_text.read(bytes).map(|text| self.row_of(text))
+            }
             Format::Kafka => kafka::read(bytes, &self.record_type).map(|value| self.row_of(value)),
             Format::Delimited => self.read_delimited(field.topic, bytes),
             Format::JsonSr => return self.read_json_with_schema(field, bytes),
@@ -433,15 +436,28 @@ impl RowReader {
         corrections.iter().try_for_each(|it| it.apply(&mut row, warn)).map(|()| row)
     }
 
+    fn is_wanted(&self, index: usize) -> bool {
+        self.wanted.get(index) != Some(&false)
+    }
+
     fn read_delimited(&self, topic: &str, bytes: &[u8]) -> Result<Row, ValueError> {
         let on_loss = |index: usize, loss| {
-            if self.wanted.get(index) != Some(&false) {
+            if self.is_wanted(index) {
                 self.warn_of_loss(topic, &format_args!("{}: {loss}", self.columns[index].name));
             }
         };
 
         let mut row = Row::with_capacity(self.capacity);
-        delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row, on_loss).map(|()| row)
+        delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row, on_loss)?;
+
+        let is_replaced = |it: &Value| it.as_str().is_some_and(|it| it.contains('\u{fffd}'));
+        if !bytes.is_ascii()
+            && row.iter().enumerate().any(|(index, it)| self.is_wanted(index) && is_replaced(it))
+        {
+            // The character can also be one of a valid line.
+            self.invalid_text.read(bytes)?;
+        }
+        Ok(row)
     }
 
     fn warn_of_loss(&self, topic: &str, loss: &dyn std::fmt::Display) {
@@ -466,7 +482,7 @@ impl RowReader {
         if !outer_columns.is_empty() {
             row.resize(self.columns.len(), Value::Null);
         }
-        if outer_columns.iter().any(|index| self.wanted.get(*index) != Some(&false)) {
+        if outer_columns.iter().any(|index| self.is_wanted(*index)) {
             let mut outer = self.parse_json_as(text, self.fit.allowing_distortion())?;
             outer_columns.iter().for_each(|index| row[*index] = std::mem::take(&mut outer[*index]));
         }

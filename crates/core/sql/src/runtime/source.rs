@@ -8,7 +8,7 @@ use headwater_topology::{
     Windowed, millis,
 };
 
-use crate::collection::{Collection, ColumnRole, KeyWindow};
+use crate::collection::{Collection, CollectionKind, ColumnRole, KeyWindow};
 use crate::error::Result;
 use crate::format::{self, FormatSpec, kafka, subject};
 use crate::host::Host;
@@ -68,9 +68,20 @@ impl TopicFormat {
         value.reader.note_changed_types(table, Part::Value);
     }
 
-    /// Makes a string that is not UTF-8 an error, as it is in JSON.
-    pub fn refuse_invalid_text(formats: &mut [TopicFormat; 2]) {
-        formats.iter_mut().for_each(|it| it.reader.invalid_text = format::InvalidText::Refuse);
+    /// Makes a used string that is not UTF-8 an error, as it is in JSON. With `keeps_key`, the query
+    /// uses the key of a stream's record even if no expression reads it.
+    pub fn refuse_invalid_text(
+        [key, value]: &mut [TopicFormat; 2],
+        Pipeline { source, used, .. }: &Pipeline,
+        keeps_key: bool,
+    ) {
+        value.reader.invalid_text = format::InvalidText::Refuse;
+
+        let mut columns = source.row_columns().into_iter().zip(used);
+        let reads_key = columns.any(|(column, is_used)| *is_used && column.role == ColumnRole::Key);
+        if keeps_key || reads_key || source.kind == CollectionKind::Table {
+            key.reader.invalid_text = format::InvalidText::Refuse;
+        }
     }
 
     pub fn key(

@@ -376,7 +376,8 @@ impl Builder {
             }
             if !rows.is_table && matches!(step, Step::ToTable | Step::ToFilteredTable(_)) {
                 let is_repartitioned = matches!(steps[..index], [.., Step::Repartition { .. }]);
-                rows.flow = self.order_updates(&rows, &pipeline.source.topic, is_repartitioned);
+                let ordered = self.order_updates(&rows, &pipeline.source.topic, is_repartitioned);
+                rows.flow = self.without_backdated(pipeline, &steps[..index], ordered);
             }
             rows = self.step(rows, step, &steps[index + 1..])?;
         }
@@ -384,7 +385,16 @@ impl Builder {
     }
 
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
-        self.read(pipeline, TopicFormat::of_source(pipeline, self.compared.as_ref(), &self.host)?)
+        let mut formats = TopicFormat::of_source(pipeline, self.compared.as_ref(), &self.host)?;
+        let is_per_row =
+            |it: &&Step| matches!(it, Step::Filter(_) | Step::Project(_) | Step::Explode(_));
+        let keeps_key = match pipeline.steps.iter().find(|it| !is_per_row(it)) {
+            Some(Step::PartitionBy { .. } | Step::Repartition { keys: Some(_), .. }) => false,
+            Some(_) => true,
+            None => self.local.is_none(),
+        };
+        TopicFormat::refuse_invalid_text(&mut formats, pipeline, keeps_key);
+        self.read(pipeline, formats)
     }
 
     fn read(&mut self, pipeline: &Pipeline, [mut key, value]: [TopicFormat; 2]) -> Result<Rows> {

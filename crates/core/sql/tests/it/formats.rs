@@ -4,9 +4,11 @@
 use std::error::Error;
 
 use headwater_schema::{Frame, JsonOptions, RecordCodec, SchemaId};
-use headwater_sql::{Field, Host, RecordReader, Type, Value, ValueErrorKind, cast, read_json};
+use headwater_sql::{
+    Field, Host, Planned, RecordReader, Type, Value, ValueErrorKind, WriteLimits, cast, read_json,
+};
 use headwater_testkit::{Random, seeds};
-use headwater_topology::{Part, RawRecord};
+use headwater_topology::{Part, RawRecord, TestDriver};
 
 use crate::scripts::Session;
 
@@ -286,6 +288,64 @@ fn the_last_value_of_a_duplicate_json_key_is_read() {
     let ty = Type::Struct(vec![Field::new("I", Type::Integer)]);
     let error = read_json(r#"{"i":1,"i":true}"#, &ty).expect_err("the last value is invalid");
     assert_eq!(error.kind(), ValueErrorKind::Mismatch);
+}
+
+#[test]
+fn no_query_uses_a_string_that_is_not_utf8() {
+    for format in ["AVRO", "PROTOBUF", "DELIMITED", "KAFKA"] {
+        let mut session = Session::new();
+        session.run(&format!(
+            "CREATE STREAM s (k STRING KEY, t STRING) WITH (KAFKA_TOPIC='s', VALUE_FORMAT='{format}', \
+             PARTITIONS=1); INSERT INTO s VALUES ('key', 'text\u{fffd}');"
+        ));
+        let valid = session.world.topics["s"].records[0].clone();
+        let mut value = valid.value.clone().expect("a value");
+        let at = value.windows(4).position(|it| it == b"text").expect("it is there");
+        value[at] = 0xff;
+        let bad_value = RawRecord { value: Some(value), ..valid.clone() };
+        let bad_key = RawRecord { key: Some(vec![0xff]), ..valid.clone() };
+
+        for (query, uses_key, uses_value) in [
+            ("CREATE STREAM o AS SELECT * FROM s", true, true),
+            ("CREATE TABLE o AS SELECT k, count(*) FROM s GROUP BY k", true, false),
+            ("CREATE TABLE o AS SELECT t, count(*) FROM s GROUP BY t", false, true),
+            ("CREATE MATERIALIZED VIEW o AS SELECT max(k) FROM s", true, false),
+            ("CREATE MATERIALIZED VIEW o AS SELECT max(t) FROM s", false, true),
+        ] {
+            let Ok(Planned::Command(prepared)) = session.world.plan(query) else {
+                panic!("{query}")
+            };
+            let plan = &prepared.command.query().expect("it has a query").plan;
+
+            for (record, is_refused) in
+                [(&valid, false), (&bad_key, uses_key), (&bad_value, uses_value)]
+            {
+                let built = plan.build("app", &session.world.host, WriteLimits::NONE).expect(query);
+                let outcome = TestDriver::new(built.topology).send_raw("s", record.clone());
+                let error = outcome.err().map(|it| it.to_string());
+                let expected = is_refused.then_some(true);
+                assert_eq!(error.map(|it| it.contains("not UTF-8")), expected, "{format}: {query}");
+            }
+        }
+    }
+}
+
+#[test]
+fn keys_that_are_not_utf8_do_not_become_one_row() {
+    let mut session = Session::new();
+    session.run(
+        "CREATE TABLE t (k STRING PRIMARY KEY, v INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON', \
+         PARTITIONS=1);",
+    );
+    for key in [0xfe, 0xff] {
+        let (key, value) = (Some(vec![key]), Some(b"{}".to_vec()));
+        let record = RawRecord { key, value, timestamp: 0, headers: Vec::new() };
+        session.world.produce("t", record).expect("no query");
+    }
+
+    let lines = session.run("SELECT count(*) FROM t;");
+    assert_eq!(lines[1], "0", "{lines:?}");
+    assert!(lines[2].contains("A string is not UTF-8."), "{lines:?}");
 }
 
 #[test]

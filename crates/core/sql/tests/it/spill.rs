@@ -90,21 +90,9 @@ type KeyKind = (&'static str, &'static str, fn(&mut Random) -> (Vec<u8>, Value))
 
 const KEY_KINDS: [KeyKind; 2] = [
     ("STRING", "KAFKA", |random| {
-        // The two invalid bytes become the character that follows them here.
-        let parts: [&[u8]; 8] = [
-            b"a",
-            b"\0",
-            b"{",
-            b"1234567",
-            b"a long common part",
-            b"\xfe",
-            b"\xff",
-            b"\xef\xbf\xbd",
-        ];
-        let key: Vec<u8> =
-            (0..random.below(7)).flat_map(|_| random.pick(&parts).to_vec()).collect();
-        let text = String::from_utf8_lossy(&key).into_owned();
-        (key, text.into())
+        let parts = ["a", "\0", "{", "1234567", "a long common part", "é", "\u{fffd}"];
+        let key = String::from_iter((0..random.below(7)).map(|_| *random.pick(&parts)));
+        (key.clone().into_bytes(), key.into())
     }),
     ("ARRAY<INT>", "JSON", |random| {
         let items = [None, Some(-1), Some(0), Some(256)];

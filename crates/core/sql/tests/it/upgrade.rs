@@ -201,11 +201,11 @@ fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
         ("SELECT g, LATEST_BY_OFFSET(t) FROM s GROUP BY g", "aggregate-2", "order-2", "LATEST_BY"),
         ("SELECT g, COLLECT_LIST(t) FROM s GROUP BY g", "aggregate-2", "order-2", "collected"),
         ("SELECT * FROM a", "table-1", "", "has a row twice"),
-        ("SELECT * FROM b", "table-2", "order-1", ""),
+        ("SELECT * FROM b", "table-2", "order-1 deletions-1 positions-1", ""),
         (
             "SELECT a.k, b.g FROM a JOIN b ON a.k = b.k",
             "table-1 table-3 join-4",
-            "order-0 order-2",
+            "order-0 order-2 deletions-2 positions-2",
             "deleted rows",
         ),
         (

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use headwater_client::ErrorCode;
 use headwater_sql::limits::MAX_VIEW_RECORD_BYTES;
 use headwater_sql::{
-    Host as _, PersistentQuery, TableStore, Tuning, WriteLimits, continuation, dead_letter_topic,
+    CollectionKind, Host as _, PersistentQuery, TableStore, Tuning, WriteLimits, continuation,
+    dead_letter_topic,
 };
 use headwater_streams::topology::{Cause, UnusableRecord};
 use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
@@ -65,11 +66,20 @@ impl QueryError {
         error: headwater_streams::Error,
         cause: Option<Cause>,
     ) -> QueryError {
-        if !matches!(error.kind(), ErrorKind::BadRecord) {
-            return error.into();
+        let reads_database = query.plan.sources().iter().any(|input| input.capture.is_some());
+        match error.kind() {
+            ErrorKind::BadRecord => {}
+            // The topic of a captured table needs its own repair, which its finding names.
+            ErrorKind::Topology if query.plan.is_view() && !reads_database => {
+                return QueryError::temporary(format_args!(
+                    "{}. If an input has got more partitions, run CREATE OR REPLACE MATERIALIZED \
+                     VIEW with the same query.",
+                    error.to_string().trim_end_matches('.')
+                ));
+            }
+            _ => return error.into(),
         }
 
-        let reads_database = query.plan.sources().iter().any(|input| input.capture.is_some());
         let remedy = match cause.unwrap_or(Cause::Unreadable) {
             _ if query.plan.is_view() && reads_database => {
                 "After a migration, run CREATE OR REPLACE MATERIALIZED VIEW with the present \
@@ -194,6 +204,16 @@ async fn tombstone_retentions(
     Ok(retentions)
 }
 
+/// The longest time for which the topic of one of a query's tables keeps a tombstone.
+async fn tombstone_life_ms(server: &Server, query: &PersistentQuery) -> Result<i64, Failure> {
+    let mut longest = 0;
+    for table in query.plan.sources().into_iter().filter(|it| it.kind == CollectionKind::Table) {
+        let settings = TopicSettings::read(server, &table.topic).await?;
+        longest = longest.max(settings.map_or(0, |it| it.tombstone_life_ms()));
+    }
+    Ok(longest)
+}
+
 /// The streams library's settings for this query.
 fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimits) -> Properties {
     let mut settings = Properties::new();
@@ -260,6 +280,7 @@ pub(super) async fn start(
         keeps_versions: chain.keeps_versions,
         holds_results: chain.holds_results,
         closes_idle_partitions: closes_idle_partitions(&properties),
+        tombstone_life_ms: tombstone_life_ms(server, query).await?,
     };
     let plan = query.plan.staged_in(query.replacement.as_ref().map(|_| staging_topic(&group)));
     let build = || {

@@ -57,6 +57,17 @@ impl TopicSettings {
         self.get("delete.retention.ms").parse().ok().filter(|_| self.has_policy("compact"))
     }
 
+    /// The age at which compaction or retention can remove the last tombstone of a segment.
+    pub(crate) fn tombstone_life_ms(&self) -> i64 {
+        let ms = |name| self.get(name).parse::<i64>().unwrap_or(0);
+        let compacted = self.tombstone_retention_ms();
+        let compacted = compacted.map(|it| it.saturating_add(ms("min.compaction.lag.ms")));
+
+        // A topic that limits only its size has no such age, and neither has one without a limit.
+        let age = compacted.into_iter().chain(self.retention_ms()).min().unwrap_or(i64::MAX);
+        age.saturating_add(ms("segment.ms"))
+    }
+
     fn limit(&self, name: &str) -> Option<i64> {
         self.get(name).parse().ok().filter(|limit| *limit >= 0 && self.has_policy("delete"))
     }

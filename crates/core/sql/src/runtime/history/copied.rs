@@ -97,7 +97,7 @@ impl RowKeys {
         let migrations = MigrationCheck::new(&input.source);
         formats[0].reader.notes_migrations = migrations.is_some();
         TopicFormat::note_changed_types(&mut formats, &input.source);
-        TopicFormat::refuse_invalid_text(&mut formats);
+        TopicFormat::refuse_invalid_text(&mut formats, input, false);
 
         let is_stream = input.source.kind == CollectionKind::Stream;
         let widths = [Part::Value, Part::Key].map(|part| input.source.fields(part).len());
@@ -107,7 +107,7 @@ impl RowKeys {
     /// Everything in a table's definition on which its keys depend.
     pub fn identity(table: &Collection) -> String {
         let Collection { topic, key_format, window, capture, .. } = table;
-        format!("2 {topic} {key_format:?} {:?} {window:?} {capture:?}", table.fields(Part::Key))
+        format!("3 {topic} {key_format:?} {:?} {window:?} {capture:?}", table.fields(Part::Key))
     }
 
     /// Replaces `out` with a record's key. Returns false if the record changes no row.

@@ -464,7 +464,7 @@ impl TopicInput {
         let migrations = MigrationCheck::new(&pipeline.source);
         formats[0].reader.notes_migrations = migrations.is_some();
         TopicFormat::note_changed_types(&mut formats, &pipeline.source);
-        TopicFormat::refuse_invalid_text(&mut formats);
+        TopicFormat::refuse_invalid_text(&mut formats, pipeline, false);
 
         Ok(TopicInput {
             index,

@@ -1,7 +1,7 @@
 //! Tests what a view stores of its inputs, and which record of a key in two partitions wins in a view
 //! and in the groups of a table.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use headwater_sql::{Planned, Tuning, WriteLimits};
 use headwater_testkit::{Random, seeds};
@@ -13,7 +13,11 @@ use headwater_topology::{
 use super::view::{View, record, world};
 
 const TABLE: &str = "t (id INT PRIMARY KEY, n INT)";
-const ENVIRONMENT: Environment<'static> = Environment { now_ms: 1_000, global_stores: &[] };
+const DAY_MS: i64 = 86_400_000;
+const VIEW: &str = "CREATE MATERIALIZED VIEW v AS SELECT id, n FROM t WHERE n > 0";
+const FILTER: &str = "CREATE TABLE v AS SELECT id, AS_VALUE(id) AS k, n FROM t WHERE n > 0";
+const GROUPS: &str = "CREATE TABLE v AS SELECT id % 2 AS g, SUM(n) AS total, MAX(n) AS top FROM t \
+                      WHERE n > 0 GROUP BY id % 2 HAVING COUNT(*) > 0";
 
 /// A query with a task for each partition of its input, and one for each later subtopology.
 struct Tasks {
@@ -22,8 +26,11 @@ struct Tasks {
     tasks: BTreeMap<(usize, i32), Task>,
     offset: i64,
     rows: BTreeMap<Vec<u8>, String>,
-    /// The number of records that have waited for a watermark.
+    /// The number of records that have waited for a watermark, or for their expiry.
     buffered: usize,
+    now_ms: i64,
+    /// The keys of the stores that have an entry for each key of the table, and of the deletions.
+    stored: BTreeSet<(String, Vec<u8>)>,
 }
 
 impl Tasks {
@@ -49,7 +56,8 @@ impl Tasks {
                 tasks.insert((index, partition), task);
             }
         }
-        Tasks { topology, tasks, offset: 0, rows: BTreeMap::new(), buffered: 0 }
+        let (rows, stored) = Default::default();
+        Tasks { topology, tasks, offset: 0, rows, buffered: 0, now_ms: 1_000, stored }
     }
 
     fn send(&mut self, topic: &str, partition: i32, record: &RawRecord) {
@@ -57,6 +65,15 @@ impl Tasks {
         self.buffered += usize::from(
             (topic.contains("-order-") || topic.contains("-deletions-")) && value.is_some(),
         );
+        if ["-input-", "-table-2", "-positions-", "-deletions-"].iter().any(|it| topic.contains(it))
+        {
+            let entry = (topic.to_owned(), key.expect("an entry has a key").to_vec());
+            _ = if value.is_some() {
+                self.stored.insert(entry)
+            } else {
+                self.stored.remove(&entry)
+            };
+        }
         if topic == "V" {
             let id = key.expect("a row has a key").to_vec();
             match value {
@@ -77,11 +94,13 @@ impl Tasks {
 
     /// Runs the tasks until they have no more output.
     fn settle(&mut self) {
+        let environment = Environment { now_ms: self.now_ms, global_stores: &[] };
         loop {
             let mut output = Vec::new();
             for task in self.tasks.values_mut() {
-                while task.process(ENVIRONMENT, 100).expect("valid records") > 0 {}
-                task.flush(ENVIRONMENT).expect("a commit");
+                while task.process(environment, 100).expect("valid records") > 0 {}
+                task.punctuate(environment).expect("valid state");
+                task.flush(environment).expect("a commit");
                 output.extend(task.output().map(|it| {
                     let [key, value] = [it.key, it.value].map(|part| part.map(<[u8]>::to_vec));
                     let record = RawRecord { key, value, timestamp: it.timestamp, headers: vec![] };
@@ -114,7 +133,7 @@ impl Tasks {
 }
 
 /// Sends updates of a few keys to both partitions. Returns the latest `n` of each key for which that is
-/// positive, and the number of the updates without such an `n`.
+/// positive, and the number of the deletions.
 fn send_updates(tasks: &mut Tasks, seed: u64) -> (Vec<(usize, i32)>, usize) {
     let mut random = Random::new(seed);
     let mut partitions = [VecDeque::new(), VecDeque::new()];
@@ -125,16 +144,17 @@ fn send_updates(tasks: &mut Tasks, seed: u64) -> (Vec<(usize, i32)>, usize) {
         let value = n.map(|n| format!(r#"{{"n":{n}}}"#));
         partitions[partition].push_back(RawRecord { timestamp, ..record(id, value.as_deref()) });
 
-        removals += usize::from(n < Some(1));
+        removals += usize::from(n.is_none());
         let update = ((timestamp, partition, number), n);
         let known = latest.entry(id).or_insert(update);
         *known = update.max(*known);
     }
 
-    // One partition is usually far ahead, and the watermark follows at random.
+    // One partition is usually far ahead, and the watermark follows at random. With half of the seeds
+    // it has passed all records, as if they were backdated.
     while let Some(time) = partitions.iter().filter_map(|it| Some(it.front()?.timestamp)).min() {
         if random.one_in(3) {
-            tasks.pass_time(time - 1);
+            tasks.pass_time(if seed % 4 < 2 { time - 1 } else { 100 });
         }
         let partition = usize::from(random.one_in(4) == seed.is_multiple_of(2));
         if let Some(record) = partitions[partition].pop_front() {
@@ -150,9 +170,8 @@ fn send_updates(tasks: &mut Tasks, seed: u64) -> (Vec<(usize, i32)>, usize) {
 
 #[test]
 fn the_later_record_of_a_key_in_two_partitions_wins_in_any_order_of_arrival() {
-    let statement = "CREATE MATERIALIZED VIEW v AS SELECT id, n FROM t WHERE n > 0";
     for seed in seeds(60) {
-        let mut tasks = Tasks::new(statement, Tuning::default());
+        let mut tasks = Tasks::new(VIEW, Tuning::default());
         let (latest, removals) = send_updates(&mut tasks, seed);
 
         let expected = latest.iter().map(|(id, n)| format!(r#"{{"ID":{id},"N":{n}}}"#));
@@ -166,11 +185,9 @@ fn the_later_record_of_a_key_in_two_partitions_wins_in_any_order_of_arrival() {
 
 #[test]
 fn the_groups_of_a_table_have_the_later_record_of_a_key_in_two_partitions() {
-    let statement = "CREATE TABLE v AS SELECT id % 2 AS g, SUM(n) AS total, MAX(n) AS top FROM t \
-                     WHERE n > 0 GROUP BY id % 2 HAVING COUNT(*) > 0";
     for seed in seeds(60) {
         let keeps_versions = seed % 3 == 0;
-        let mut tasks = Tasks::new(statement, Tuning { keeps_versions, ..Tuning::default() });
+        let mut tasks = Tasks::new(GROUPS, Tuning { keeps_versions, ..Tuning::default() });
         let (latest, removals) = send_updates(&mut tasks, seed);
 
         let mut expected = Vec::from_iter((0..2).filter_map(|group| {
@@ -181,6 +198,51 @@ fn the_groups_of_a_table_have_the_later_record_of_a_key_in_two_partitions() {
         expected.sort();
         assert_eq!(tasks.sorted_rows(), expected, "seed {seed}");
         assert!(keeps_versions || tasks.buffered <= removals, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_filtered_table_has_the_later_record_of_a_key_in_two_partitions() {
+    for seed in seeds(60) {
+        let mut tasks = Tasks::new(FILTER, Tuning::default());
+        let (latest, _) = send_updates(&mut tasks, seed);
+
+        let expected = latest.iter().map(|(id, n)| format!(r#"{{"K":{id},"N":{n}}}"#));
+        assert_eq!(tasks.sorted_rows(), Vec::from_iter(expected), "seed {seed}");
+    }
+}
+
+#[test]
+fn only_the_position_of_a_deletion_expires_and_not_before_its_tombstone() {
+    for statement in [VIEW, FILTER, GROUPS] {
+        let tuning = Tuning { tombstone_life_ms: 10 * DAY_MS, ..Tuning::default() };
+        let mut tasks = Tasks::new(statement, tuning);
+        let mut send_on = |day: i64, updates: &[(usize, i32, i64, Option<i32>)]| {
+            tasks.now_ms = day * DAY_MS;
+            tasks.settle();
+            for &(id, partition, timestamp, n) in updates {
+                let value = n.map(|n| format!(r#"{{"n":{n}}}"#));
+                tasks.send(
+                    "t",
+                    partition,
+                    &RawRecord { timestamp, ..record(id, value.as_deref()) },
+                );
+                tasks.settle();
+            }
+            tasks.pass_time(100);
+            (tasks.sorted_rows(), tasks.stored.len())
+        };
+
+        // The first key is deleted, the second is rejected, and the third is deleted and comes back.
+        let (rows, stored) = send_on(
+            1,
+            &[(1, 0, 50, None), (2, 0, 50, Some(0)), (3, 0, 50, None), (3, 0, 50, Some(7))],
+        );
+        assert_eq!(rows.len(), 1, "{statement}");
+        assert_eq!(send_on(10, &[(1, 1, 10, Some(1))]), (rows.clone(), stored), "{statement}");
+
+        // Both deletions have left their queue, and the first one has lost its position.
+        assert_eq!(send_on(12, &[(2, 1, 10, Some(1))]), (rows, stored - 3), "{statement}");
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The filters and projections that an input alone feeds are computed first, before its row is
 //! measured, repartitioned or stored. So `length(body)` costs what it returns, and a row that no
-//! condition selects costs nothing.
+//! condition selects costs at most its position.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::expr::eval::Program;
 use crate::host::Host;
 use crate::limits::MAX_KEY_BYTES;
 use crate::plan::view::{Operator, View};
-use crate::runtime::topology::positions::{is_later, remove_position, without_position};
+use crate::runtime::topology::positions::{Effect, effect, without_position};
 use crate::runtime::topology::{Builder, with_formats};
 use crate::sortable::{digest, prefix};
 use crate::value::{Row, Value};
@@ -86,15 +86,23 @@ fn compute(steps: &[RowStep], mut row: Row, max_row_bytes: usize) -> Option<Comp
 
 impl Builder {
     /// Replaces each row of an input by what its first steps compute, followed by whether that is a
-    /// row or a failure. A row that they remove becomes a deletion.
-    pub(super) fn compute_rows(&mut self, rows: &Flow, view: &View, input: usize) -> Result<Flow> {
+    /// row or a failure. A row that they remove becomes a deletion, or with `has_positions` an empty row.
+    pub(super) fn compute_rows(
+        &mut self,
+        rows: &Flow,
+        view: &View,
+        input: usize,
+        has_positions: bool,
+    ) -> Result<Flow> {
         let steps = row_steps(view, input, &self.host)?;
         let max_row_bytes = self.plan.max_view_row_bytes();
 
         let computed = self.graph.transform(rows, false, move |mut record, out| {
             record.value = record.value.take().and_then(|mut value| {
                 let row = value.get_mut::<Row>();
-                let computed = compute(&steps, std::mem::take(row), max_row_bytes)?;
+                let Some(computed) = compute(&steps, std::mem::take(row), max_row_bytes) else {
+                    return has_positions.then_some(value);
+                };
                 let is_row = computed.is_ok();
                 *row = computed.unwrap_or_else(|failure| failure.to_row());
                 row.push(is_row.into());
@@ -142,11 +150,12 @@ impl InputReader {
         mut new: Option<Row>,
     ) -> Outcome<[Option<Row>; 2]> {
         let old = store.get(cx, &key)?;
-        if self.has_positions {
-            if old.as_ref().zip(new.as_ref()).is_some_and(|(old, new)| is_later(old, new)) {
-                return Ok([None, None]);
+        if let Some(update) = new.as_ref().filter(|_| self.has_positions) {
+            match effect(old.as_deref(), update) {
+                Effect::Nothing => return Ok([None, None]),
+                Effect::Replaces => {}
+                Effect::Removes => new = None,
             }
-            new.take_if(|update| without_position(update).is_none());
         }
 
         match &new {
@@ -155,11 +164,8 @@ impl InputReader {
             None => store.delete(cx, &key)?,
         }
 
-        let mut values = [old, new];
-        if self.has_positions {
-            values.iter_mut().flatten().for_each(remove_position);
-        }
-        Ok(values)
+        let values = [old, new];
+        Ok(if self.has_positions { values.map(|it| it.and_then(without_position)) } else { values })
     }
 }
 

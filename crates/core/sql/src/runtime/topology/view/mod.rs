@@ -113,6 +113,7 @@ impl Builder {
     fn view_input(&mut self, view: &View, input: &Pipeline, index: usize) -> Result<Flow> {
         let mut formats = TopicFormat::with_microseconds(input, &self.host)?;
         TopicFormat::note_changed_types(&mut formats, &input.source);
+        TopicFormat::refuse_invalid_text(&mut formats, input, false);
         for format in &mut formats {
             format.reader.notes_migrations = input.source.capture.is_some();
             format.reader.keeps_end_of_day = view.keeps_end_of_day;
@@ -123,13 +124,13 @@ impl Builder {
         let reader = InputReader {
             store: None,
             is_computed,
-            has_positions: is_computed && is_unhashed,
+            has_positions: is_computed && is_unhashed && input.source.kind == CollectionKind::Table,
             max_row_bytes: self.plan.max_view_row_bytes(),
         };
 
         let mut rows = self.read(input, formats)?;
         if is_computed {
-            rows.flow = self.compute_rows(&rows.flow, view, index)?;
+            rows.flow = self.compute_rows(&rows.flow, view, index, reader.has_positions)?;
         }
         if input.source.kind == CollectionKind::Stream {
             return Ok(self.run(&rows.flow, None, reader));
