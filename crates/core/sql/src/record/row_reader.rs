@@ -291,7 +291,9 @@ impl RowReader {
         let mut row = self.decode(field, bytes)?;
         self.check_timestamps(field.topic, &row);
         self.check_texts(field.topic, &row);
-        self.convert_times(field, bytes, &mut row);
+        if self.converts_times() {
+            self.convert_times(field, bytes, &mut row);
+        }
         if field.part == Part::Key && bytes.starts_with(b"{\"") {
             self.check_whole_key(field.topic, bytes, &row);
         }

@@ -126,7 +126,8 @@ impl FlatRecord {
         self.decode(record, values, |_, column, datum| datums[column] = datum)
     }
 
-    /// Like [`FlatRecord::read`] for a row. A text whose entry in `wanted` is false may stay NULL.
+    /// Like [`FlatRecord::read`] for a row. A column whose entry in `wanted` is false may stay NULL,
+    /// unless it is a DOUBLE, whose values show that a captured REAL has been widened.
     pub fn read_row(
         &self,
         record: (&Layout, &[u8]),
@@ -134,7 +135,8 @@ impl FlatRecord {
         row: &mut [Value],
     ) -> Option<()> {
         self.decode(record, row, |row, column, datum| {
-            if !matches!((datum, wanted.get(column)), (Datum::Bytes(..), Some(false))) {
+            if wanted.get(column) != Some(&false) || matches!(datum, Datum::Number(Kind::Double, _))
+            {
                 row[column].set(scalar_datum::value(datum));
             }
         })

@@ -238,3 +238,23 @@ fn a_deferred_result_has_the_time_of_its_last_record() {
     let times = BTreeSet::from_iter(view.driver.read_raw("V").iter().map(|it| it.timestamp));
     assert_eq!(times, [20, 30].into());
 }
+
+#[test]
+fn a_group_before_a_join_is_joined_once_for_its_consecutive_rows() {
+    const GROUPS: usize = 10;
+    let query =
+        "SELECT b.id, n FROM (SELECT k, count(*) AS n FROM a GROUP BY k) x JOIN b ON x.k = b.id";
+    let mut view = View::with_rare_commits(&world(WIDE_INPUTS, 1), query).unwrap();
+    (0..GROUPS).for_each(|id| view.send("b", id, Some(&wide_row(id, ""))));
+    view.read();
+
+    let topics = view.driver.produced_topics();
+    let changelog = topics.iter().find(|topic| topic.contains("join")).unwrap();
+    view.driver.read_raw(changelog);
+    (0..5 * GROUPS).for_each(|id| view.send("a", id, Some(&wide_row(id / 5, ""))));
+
+    // Only the last group waits for the commit, whose fan-out must be bounded.
+    assert_eq!(view.driver.read_raw(changelog).len(), GROUPS - 1);
+    let rows = view.read().0;
+    assert!(rows.len() == GROUPS && rows.iter().all(|row| row.ends_with(r#""N":5}"#)), "{rows:?}");
+}

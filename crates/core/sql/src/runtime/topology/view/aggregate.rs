@@ -54,7 +54,8 @@ fn members(buckets: impl Iterator<Item = Bucket>) -> impl Iterator<Item = (Row, 
 
 impl Grouping {
     /// A task cannot commit between the deferred groups, so it would keep the fan-out of all in
-    /// memory. A join knows its fan-out, and therefore combines such results itself.
+    /// memory. A join knows its fan-out, and therefore combines such results itself. Such a group
+    /// waits only while consecutive rows belong to it, as the items of one order do.
     fn may_defer(&self, group: &ChangedGroup) -> bool {
         let is_costly = count_of(&group.state[0]) >= LARGE_GROUP_ROWS
             && self.plan.calls.iter().any(AggregateCall::reads_all_members);
@@ -152,7 +153,8 @@ impl KeyedOperator for Grouping {
 
         let group = ChangedGroup { columns: columns.to_vec(), old, state };
         if deferred.is_full() || !self.may_defer(&group) {
-            return self.finish(cx, key, group, out);
+            deferred.begin_run(cx, key, group);
+            return Ok(());
         }
 
         let old_bytes = group.old.iter().flatten().map(|row| row_bytes(row)).sum::<usize>();

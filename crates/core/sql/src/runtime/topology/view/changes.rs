@@ -95,6 +95,13 @@ fn size_of_row(row: &[Value]) -> usize {
     row_bytes(row).max(max_size(row))
 }
 
+pub(super) fn size_of_change(change: &Result<Row, Failure>) -> usize {
+    match change {
+        Ok(row) => size_of_row(row),
+        Err(failure) => failure.subject.len() + failure.details.len(),
+    }
+}
+
 /// Refuses a row that is larger than `max_bytes`, or that no record of JSON could hold.
 pub(super) fn within_limit(row: Row, max_bytes: usize) -> Result<Row, Failure> {
     // JSON takes up to six bytes for a control character.
@@ -135,7 +142,12 @@ pub(super) fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -
 impl Changes {
     /// Adds a change. One that undoes an earlier change removes that.
     pub fn add(&mut self, row: Result<Row, Failure>, count: i64, max_row_bytes: usize) -> Outcome {
-        match row.and_then(|row| within_limit(row, max_row_bytes)) {
+        self.add_measured(row.and_then(|row| within_limit(row, max_row_bytes)), count)
+    }
+
+    /// Like [`Changes::add`], for a row that is [`within_limit`].
+    pub fn add_measured(&mut self, row: Result<Row, Failure>, count: i64) -> Outcome {
+        match row {
             Ok(row) => add_count(&mut self.rows, row, count),
             Err(failure) => add_count(&mut self.failures, failure.to_row(), count),
         }
@@ -191,11 +203,11 @@ impl Output {
         row: Result<Row, Failure>,
         count: i64,
     ) -> Outcome {
-        let bytes = match &row {
-            _ if count == 0 => return Ok(()),
-            Ok(row) => size_of_row(row),
-            Err(failure) => failure.subject.len() + failure.details.len(),
-        };
+        if count == 0 {
+            return Ok(());
+        }
+
+        let bytes = size_of_change(&row);
         self.batch.add(row, count, self.max_row_bytes)?;
         self.batch_bytes += bytes;
         self.total_bytes += bytes;

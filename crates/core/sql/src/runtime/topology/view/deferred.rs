@@ -7,16 +7,22 @@ use std::collections::BTreeMap;
 
 use headwater_topology::RecordContext;
 
-use super::changes::{Context, Outcome};
+use super::changes::Context;
 
 /// The memory that one operator of one task can use for deferred work.
 const MAX_MEMORY_BYTES: usize = 16 << 20;
 /// The memory of a key's work, beside its key and its rows.
 const ENTRY_BYTES: usize = 192;
 
-/// The deferred work of each key, with the last record that has added to it.
+/// A key, its work, and the last record that has added to that.
+pub(super) type KeyWork<T> = (Vec<u8>, (T, RecordContext));
+
+/// The deferred work of each key.
 pub(super) struct Deferred<T> {
     work: BTreeMap<Vec<u8>, (T, RecordContext)>,
+    /// The work that waits only while consecutive changes have its key.
+    run: Option<KeyWork<T>>,
+    ended_run: Option<KeyWork<T>>,
     memory_bytes: usize,
     /// The estimated size of the rows that a join's work will change.
     pub fan_out_bytes: usize,
@@ -24,18 +30,27 @@ pub(super) struct Deferred<T> {
 
 impl<T> Deferred<T> {
     pub fn new() -> Deferred<T> {
-        Deferred { work: BTreeMap::new(), memory_bytes: 0, fan_out_bytes: 0 }
+        Deferred {
+            work: BTreeMap::new(),
+            run: None,
+            ended_run: None,
+            memory_bytes: 0,
+            fan_out_bytes: 0,
+        }
     }
 
     /// The work of a key, to which the current record adds.
     pub fn get_mut(&mut self, cx: &Context<'_, '_>, key: &[u8]) -> Option<&mut T> {
-        let (work, record) = self.work.get_mut(key)?;
+        let (work, record) = match &mut self.run {
+            Some((own, work)) if own[..] == *key => work,
+            _ => self.work.get_mut(key)?,
+        };
         *record = cx.record_context();
         Some(work)
     }
 
     pub fn is_empty(&self) -> bool {
-        self.work.is_empty()
+        self.work.is_empty() && self.run.is_none() && self.ended_run.is_none()
     }
 
     /// Whether the work of further keys must be done at once.
@@ -50,21 +65,25 @@ impl<T> Deferred<T> {
         assert!(replaced.is_none(), "a key's earlier work would be lost");
     }
 
+    /// Defers the work of a key that has none, but only until the next call. The commit thus gets the
+    /// fan-out of one such key at most.
+    pub fn begin_run(&mut self, cx: &Context<'_, '_>, key: &[u8], work: T) {
+        assert!(self.ended_run.is_none(), "the work of an earlier run would be lost");
+        self.ended_run = self.run.replace((key.to_vec(), (work, cx.record_context())));
+    }
+
+    /// The work that [`Deferred::begin_run`] has displaced, and that must be finished now.
+    pub fn take_ended_run(&mut self) -> Option<KeyWork<T>> {
+        self.ended_run.take()
+    }
+
     /// Takes the work of a key. Its memory counts until the commit.
     pub fn remove(&mut self, key: &[u8]) -> Option<T> {
         self.work.remove(key).map(|(work, _)| work)
     }
 
-    /// Finishes the work of each key as part of its last record. So the results have that record's
-    /// timestamp, and the limit on a record's fan-out does not apply to all keys together.
-    pub fn drain(
-        &mut self,
-        cx: &mut Context<'_, '_>,
-        mut finish: impl FnMut(&mut Context<'_, '_>, &[u8], T) -> Outcome,
-    ) -> Outcome {
-        for (key, (work, record)) in std::mem::replace(self, Deferred::new()).work {
-            cx.with_record_context(record, |cx| finish(cx, &key, work))?;
-        }
-        Ok(())
+    pub fn take_all(&mut self) -> impl Iterator<Item = KeyWork<T>> + use<T> {
+        let Deferred { work, run, ended_run, .. } = std::mem::replace(self, Deferred::new());
+        ended_run.into_iter().chain(run).chain(work)
     }
 }

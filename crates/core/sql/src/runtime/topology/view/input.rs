@@ -9,9 +9,9 @@ use std::sync::Arc;
 use headwater_topology::graph::Flow;
 use headwater_topology::{Error, Processor, Record};
 
-use super::changes::{Changes, Context, Failure, Outcome, within_limit};
+use super::changes::{Changes, Context, Failure, Outcome};
 use super::multiset::Store;
-use super::operator::{evaluate, holds};
+use super::steps::{Computed, RowStep, compute};
 use crate::error::Result;
 use crate::expr::eval::Program;
 use crate::host::Host;
@@ -21,15 +21,6 @@ use crate::runtime::topology::positions::{Effect, effect, without_position};
 use crate::runtime::topology::{Builder, with_formats};
 use crate::sortable::{digest, prefix};
 use crate::value::{Row, Value};
-
-type Computed = Result<Row, Failure>;
-
-enum RowStep {
-    Filter(Program),
-    Project(Vec<Program>),
-    /// The filters that follow the uses of an input, of which a row must pass or fail in one.
-    AnyFilter(Vec<Program>),
-}
 
 /// The indexes of the filters and projections through which all rows of an input pass, in order.
 pub(super) fn leading_steps(view: &View, input: usize) -> Vec<usize> {
@@ -61,27 +52,6 @@ fn row_steps(view: &View, input: usize, host: &Arc<dyn Host>) -> Result<Vec<RowS
         _ => unreachable!("other operators have state or several results"),
     };
     leading_steps(view, input).into_iter().map(step).collect()
-}
-
-fn compute(steps: &[RowStep], mut row: Row, max_row_bytes: usize) -> Option<Computed> {
-    for step in steps {
-        let computed = match step {
-            RowStep::Filter(condition) => match holds(condition, &row) {
-                Ok(false) => return None,
-                outcome => outcome.map(|_| row),
-            },
-            RowStep::Project(columns) => columns.iter().map(|it| evaluate(it, &row)).collect(),
-            RowStep::AnyFilter(all) if all.iter().all(|it| holds(it, &row) == Ok(false)) => {
-                return None;
-            }
-            RowStep::AnyFilter(_) => Ok(row),
-        };
-        match computed {
-            Ok(next) => row = next,
-            failure => return Some(failure),
-        }
-    }
-    Some(within_limit(row, max_row_bytes))
 }
 
 impl Builder {

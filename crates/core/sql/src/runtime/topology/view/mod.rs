@@ -18,8 +18,11 @@ mod join;
 mod multiset;
 mod operator;
 mod row_ids;
+mod steps;
 mod top;
 mod window;
+
+use std::sync::Arc;
 
 use headwater_topology::graph::{AnyFormat, Flow, Formats};
 use headwater_topology::{Bytes, Data, Materialized, Processor, StoreHandle};
@@ -44,12 +47,41 @@ use holds::HoldSender;
 use input::{InputReader, leading_steps};
 use join::JoinSide;
 use multiset::Store;
-use operator::{Exchange, Filter, KeyedOperator, Project, Runner, Unnest};
+use operator::{Forward, KeyedOperator, Runner, Unnest};
 use row_ids::RowIds;
+use steps::{Exchange, RowStep, Steps};
 use top::FirstRows;
 use window::WindowFunctions;
 
 pub use failures::{Completeness, ViewFailures};
+
+/// The changes of a flow after steps that the next processor has yet to compute.
+#[derive(Clone)]
+struct Stage {
+    flow: Flow,
+    steps: Steps,
+}
+
+impl From<Flow> for Stage {
+    fn from(flow: Flow) -> Stage {
+        Stage { flow, steps: Steps::default() }
+    }
+}
+
+impl Stage {
+    fn then(&self, step: RowStep) -> Stage {
+        assert!(self.steps.exchange.is_none(), "an exchange is the last step");
+        let mut stage = self.clone();
+        stage.steps.of_rows.push(Arc::new(step));
+        stage
+    }
+
+    fn keyed(&self, exchange: Exchange) -> Stage {
+        let mut stage = self.clone();
+        stage.steps.exchange = Some(exchange);
+        stage
+    }
+}
 
 impl Builder {
     pub(super) fn view(&mut self, pipeline: &Pipeline, view: &View) -> Result<Rows> {
@@ -67,7 +99,7 @@ impl Builder {
 
         let of_inputs =
             Vec::from_iter((0..inputs.len()).flat_map(|it| self.steps_of_input(view, it)));
-        let mut flows = Vec::<Flow>::new();
+        let mut flows = Vec::<Stage>::new();
         for (index, operator) in view.operators.iter().enumerate() {
             flows.push(match of_inputs.contains(&index) {
                 true => flows[operator.inputs()[0]].clone(),
@@ -86,10 +118,10 @@ impl Builder {
     }
 
     /// Stores the failures among a view's results, and returns the rows that it may publish.
-    fn publishable(&mut self, result: &Flow, by_id: Exchange) -> Flow {
+    fn publishable(&mut self, result: &Stage, by_id: Exchange) -> Flow {
         let leaves_out_rows = self.host.skips_errors() || !self.tuning.holds_results;
         if self.plan.sends_holds {
-            let identified = self.exchange(result, by_id, "ids");
+            let identified = self.exchanged_flow(result, by_id, "ids");
             let store = self.view_store(self.options("held").without_cache());
             let passed =
                 self.run(&identified, Some(store), HeldResults::new(store, true, leaves_out_rows));
@@ -97,8 +129,9 @@ impl Builder {
             return passed;
         }
 
-        let store = self.keep_failures(result);
-        let identified = self.exchange(result, by_id, "ids");
+        let result = self.flow_of(result);
+        let store = self.keep_failures(&result);
+        let identified = self.exchanged_flow(&result.into(), by_id, "ids");
         if self.is_partitioned() || !self.tuning.holds_results {
             return identified;
         }
@@ -157,9 +190,9 @@ impl Builder {
         &mut self,
         view: &View,
         inputs: &[Flow],
-        flows: &[Flow],
+        flows: &[Stage],
         clock: Option<Store>,
-    ) -> Result<Flow> {
+    ) -> Result<Stage> {
         let name = |kind: &str| format!("{kind}-{}", flows.len());
         let max_row_bytes = self.plan.max_view_row_bytes();
         // With several partitions, a repartition topic precedes each join.
@@ -168,15 +201,15 @@ impl Builder {
             later => matches!(later, Operator::Unnest(_)),
         });
 
-        Ok(match &view.operators[flows.len()] {
+        let flow = match &view.operators[flows.len()] {
             Operator::Read(input) => inputs[*input].clone(),
             Operator::Filter(input, condition) => {
-                let filter = Filter(Program::new(condition, &self.host)?);
-                self.operate(&flows[*input], None, filter)
+                let filter = RowStep::Filter(Program::new(condition, &self.host)?);
+                return Ok(flows[*input].then(filter));
             }
             Operator::Project(input, columns) => {
-                let project = Project(Program::all(columns, &self.host)?);
-                self.operate(&flows[*input], None, project)
+                let project = RowStep::Project(Program::all(columns, &self.host)?);
+                return Ok(flows[*input].then(project));
             }
             Operator::Empty => self.graph.transform(&inputs[0], false, |_, _| Ok(())),
             Operator::Unnest(input) => self.operate(&flows[*input], None, Unnest),
@@ -191,12 +224,13 @@ impl Builder {
                     max_row_bytes,
                 );
                 let stores = Vec::from_iter([store].into_iter().chain(clock).map(|it| it.id()));
-                self.graph.process(&flows[*input], false, &stores, move || rows.clone())
+                let input = self.flow_of(&flows[*input]);
+                self.graph.process(&input, false, &stores, move || rows.clone())
             }
             Operator::Window(input, plan) => {
                 let name = name("window");
                 let grouped =
-                    self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
+                    self.exchanged_flow(&flows[*input], Exchange::Prefix(plan.key_count), &name);
                 let store = self.view_store(self.options(&name).without_cache());
                 self.run(
                     &grouped,
@@ -208,12 +242,12 @@ impl Builder {
                 // Merging the branches directly would merge their subtopologies, which can have
                 // different partition counts, or feed each other.
                 let [left, right] = branches.map(|branch| match self.is_partitioned() {
-                    true => self.exchange(
+                    true => self.exchanged_flow(
                         &flows[branch],
                         Exchange::Digest(None),
                         &format!("union-{branch}"),
                     ),
-                    false => flows[branch].clone(),
+                    false => self.flow_of(&flows[branch]),
                 });
                 self.graph.merge(&left, &right)
             }
@@ -237,12 +271,13 @@ impl Builder {
                 let first_rows = FirstRows { plan: plan.clone(), store, precedes_fan_out };
                 self.operate(&grouped, Some(store), first_rows)
             }
-        })
+        };
+        Ok(flow.into())
     }
 
     fn view_join(
         &mut self,
-        sides: [&Flow; 2],
+        sides: [&Stage; 2],
         has_repeated_changes: [bool; 2],
         plan: &Join,
         name: &str,
@@ -275,7 +310,7 @@ impl Builder {
             out.emit(record)
         });
 
-        let failures = self.operate(&failures, None, Exchange::Prefix(0));
+        let failures = self.flow_of(&Stage::from(failures).keyed(Exchange::Prefix(0)));
         let failures = self.repartition_changes(failures, failures::STORE_NAME, Some(1));
         let store = self.view_store(self.options(failures::STORE_NAME).without_cache());
         let mut log = FailureLog::new(store, self.sink_topic.clone(), &self.host);
@@ -288,21 +323,40 @@ impl Builder {
         self.plan.partitions != Some(1)
     }
 
+    /// Whether an exchange only gives changes their key, so that the next operator can compute it.
+    fn has_local_exchanges(&self) -> bool {
+        !self.is_partitioned() && !self.plan.sends_holds
+    }
+
+    /// Adds a processor for the steps of a stage, if it has any.
+    fn flow_of(&mut self, stage: &Stage) -> Flow {
+        if stage.steps.is_empty() { stage.flow.clone() } else { self.operate(stage, None, Forward) }
+    }
+
     /// Gives changes their key, and brings those with equal keys to one task.
-    fn exchange(&mut self, changes: &Flow, exchange: Exchange, name: &str) -> Flow {
+    fn exchange(&mut self, changes: &Stage, exchange: Exchange, name: &str) -> Stage {
+        if self.has_local_exchanges() {
+            return changes.keyed(exchange);
+        }
+        self.exchanged_flow(changes, exchange, name).into()
+    }
+
+    fn exchanged_flow(&mut self, changes: &Stage, exchange: Exchange, name: &str) -> Flow {
         let partitions = matches!(exchange, Exchange::Prefix(0)).then_some(1);
-        let keyed = self.operate(changes, None, exchange);
+        let keyed = self.flow_of(&changes.keyed(exchange));
         self.repartition_with_holds(keyed, name, partitions)
     }
 
     /// An exchange by the first `key_count` columns that combines each group's changes. It does not
     /// suit a join, whose limit on the fan-out would apply to all of them together.
-    fn group(&mut self, changes: &Flow, key_count: usize, name: &str) -> Flow {
-        let mut keyed = self.operate(changes, None, Exchange::Prefix(key_count));
-        if self.is_partitioned() {
-            keyed = self.run(&keyed, None, Combiner::default());
+    fn group(&mut self, changes: &Stage, key_count: usize, name: &str) -> Stage {
+        if !self.is_partitioned() {
+            return self.exchange(changes, Exchange::Prefix(key_count), name);
         }
-        self.repartition_with_holds(keyed, name, (key_count == 0).then_some(1))
+
+        let keyed = self.flow_of(&changes.keyed(Exchange::Prefix(key_count)));
+        let combined = self.run(&keyed, None, Combiner::default());
+        self.repartition_with_holds(combined, name, (key_count == 0).then_some(1)).into()
     }
 
     fn repartition_with_holds(
@@ -339,11 +393,12 @@ impl Builder {
 
     fn operate(
         &mut self,
-        input: &Flow,
+        input: &Stage,
         store: Option<Store>,
         operator: impl KeyedOperator,
     ) -> Flow {
-        self.run(input, store, Runner::new(operator, self.plan.max_view_row_bytes()))
+        let runner = Runner::new(input.steps.clone(), operator, self.plan.max_view_row_bytes());
+        self.run(&input.flow, store, runner)
     }
 
     fn run<K: Data, V: Data>(

@@ -6,14 +6,12 @@ use std::sync::Arc;
 
 use headwater_topology::{Clock, Error, Processor, Record, Schedule, millis};
 
-use super::changes::{Changes, Context, Failure, Outcome, Output};
-use super::deferred::Deferred;
-use super::multiset::sorted_key;
-use crate::expr::eval::Program;
+use super::changes::{Changes, Context, Outcome, Output};
+use super::deferred::{Deferred, KeyWork};
+use super::steps::Steps;
 use crate::limits::MAX_FAN_OUT_BYTES;
 use crate::runtime::relational::unnested;
-use crate::sortable::digest;
-use crate::value::{Row, Value};
+use crate::value::Row;
 
 /// An operator whose results for a row do not depend on other rows.
 pub(super) trait Operator: Send + Sync + 'static {
@@ -21,12 +19,13 @@ pub(super) trait Operator: Send + Sync + 'static {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
+        key: &[u8],
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome;
 }
 
-/// An operator that follows an [`Exchange`], and can combine the changes of a key until the commit.
+/// An operator that follows an exchange, and can combine the changes of a key until the commit.
 pub(super) trait KeyedOperator: Send + Sync + 'static {
     /// What remains to be done for one key.
     type Work: Send + Sync;
@@ -61,12 +60,12 @@ impl<O: Operator> KeyedOperator for O {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
-        _: &[u8],
+        key: &[u8],
         rows: BTreeMap<Row, i64>,
         _: &mut Deferred<Infallible>,
         out: &mut Output,
     ) -> Outcome {
-        Operator::apply(self, cx, rows, out)
+        Operator::apply(self, cx, key, rows, out)
     }
 
     fn finish(
@@ -80,8 +79,9 @@ impl<O: Operator> KeyedOperator for O {
     }
 }
 
-/// Runs an operator in a task, and passes failures by it.
+/// Runs an operator and the steps before it in a task, and passes failures by it.
 pub(super) struct Runner<O: KeyedOperator> {
+    steps: Arc<Steps>,
     operator: Arc<O>,
     max_row_bytes: usize,
     deferred: Deferred<O::Work>,
@@ -89,20 +89,26 @@ pub(super) struct Runner<O: KeyedOperator> {
     fan_out: ((Option<i64>, i64), usize),
 }
 
-/// A clone is the runner of another task, so it shares only the operator.
+/// A clone is the runner of another task, so it shares only the steps and the operator.
 impl<O: KeyedOperator> Clone for Runner<O> {
     fn clone(&self) -> Runner<O> {
-        Runner::sharing(Arc::clone(&self.operator), self.max_row_bytes)
+        Runner::sharing(Arc::clone(&self.steps), Arc::clone(&self.operator), self.max_row_bytes)
     }
 }
 
 impl<O: KeyedOperator> Runner<O> {
-    pub fn new(operator: O, max_row_bytes: usize) -> Runner<O> {
-        Runner::sharing(Arc::new(operator), max_row_bytes)
+    pub fn new(steps: Steps, operator: O, max_row_bytes: usize) -> Runner<O> {
+        Runner::sharing(Arc::new(steps), Arc::new(operator), max_row_bytes)
     }
 
-    fn sharing(operator: Arc<O>, max_row_bytes: usize) -> Runner<O> {
-        Runner { operator, max_row_bytes, deferred: Deferred::new(), fan_out: ((None, 0), 0) }
+    fn sharing(steps: Arc<Steps>, operator: Arc<O>, max_row_bytes: usize) -> Runner<O> {
+        Runner {
+            steps,
+            operator,
+            max_row_bytes,
+            deferred: Deferred::new(),
+            fan_out: ((None, 0), 0),
+        }
     }
 
     fn apply(&mut self, cx: &mut Context<'_, '_>, key: &[u8], rows: BTreeMap<Row, i64>) -> Outcome {
@@ -114,7 +120,19 @@ impl<O: KeyedOperator> Runner<O> {
 
         self.operator.apply(cx, key, rows, &mut self.deferred, &mut out)?;
         self.fan_out = (record, out.total_bytes);
-        out.flush(cx)
+        out.flush(cx)?;
+
+        self.deferred.take_ended_run().map_or(Ok(()), |work| self.finish(cx, work))
+    }
+
+    /// Finishes the work of a key as part of its last record. So the results have that record's
+    /// timestamp, and the limit on a record's fan-out does not apply to all keys together.
+    fn finish(&self, cx: &mut Context<'_, '_>, (key, (work, record)): KeyWork<O::Work>) -> Outcome {
+        cx.with_record_context(record, |cx| {
+            let mut out = Output::new(self.max_row_bytes);
+            self.operator.finish(cx, &key, work, &mut out)?;
+            out.flush(cx)
+        })
     }
 }
 
@@ -147,19 +165,18 @@ impl<O: KeyedOperator> Processor<Vec<u8>, Changes> for Runner<O> {
     }
 
     fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<Vec<u8>, Changes>) -> Outcome {
-        let Changes { rows, failures } = record.value.unwrap_or_default();
-        if !failures.is_empty() {
-            Changes { failures, ..Changes::default() }.forward(cx, Vec::new())?;
-        }
-        if rows.is_empty() { Ok(()) } else { self.apply(cx, &record.key.unwrap_or_default(), rows) }
+        let batch = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
+        let steps = Arc::clone(&self.steps);
+        steps.run(batch, self.max_row_bytes, |key, Changes { rows, failures }| {
+            if !failures.is_empty() {
+                Changes { failures, ..Changes::default() }.forward(cx, Vec::new())?;
+            }
+            if rows.is_empty() { Ok(()) } else { self.apply(cx, &key, rows) }
+        })
     }
 
     fn drain(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
-        self.deferred.drain(cx, |cx, key, work| {
-            let mut out = Output::new(self.max_row_bytes);
-            self.operator.finish(cx, key, work, &mut out)?;
-            out.flush(cx)
-        })
+        self.deferred.take_all().try_for_each(|work| self.finish(cx, work))
     }
 
     fn flush(&mut self, _: &mut Context<'_, '_>) -> Outcome {
@@ -168,42 +185,18 @@ impl<O: KeyedOperator> Processor<Vec<u8>, Changes> for Runner<O> {
     }
 }
 
-pub(super) fn evaluate(program: &Program, row: &[Value]) -> Result<Value, Failure> {
-    program.try_eval(row).map_err(|error| Failure::new(program.text(), error, row))
-}
+/// Passes on the results of its steps, where no other operator can compute those.
+pub(super) struct Forward;
 
-pub(super) fn holds(condition: &Program, row: &[Value]) -> Result<bool, Failure> {
-    evaluate(condition, row).map(|value| value.as_bool() == Some(true))
-}
-
-pub(super) struct Filter(pub Program);
-
-impl Operator for Filter {
+impl Operator for Forward {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
+        key: &[u8],
         rows: BTreeMap<Row, i64>,
-        out: &mut Output,
+        _: &mut Output,
     ) -> Outcome {
-        rows.into_iter().try_for_each(|(row, count)| match holds(&self.0, &row) {
-            Ok(false) => Ok(()),
-            outcome => out.add(cx, outcome.map(|_| row), count),
-        })
-    }
-}
-
-pub(super) struct Project(pub Vec<Program>);
-
-impl Operator for Project {
-    fn apply(
-        &self,
-        cx: &mut Context<'_, '_>,
-        rows: BTreeMap<Row, i64>,
-        out: &mut Output,
-    ) -> Outcome {
-        rows.into_iter().try_for_each(|(row, count)| {
-            out.add(cx, self.0.iter().map(|column| evaluate(column, &row)).collect(), count)
-        })
+        Changes { rows, failures: BTreeMap::new() }.forward(cx, key.to_vec())
     }
 }
 
@@ -213,6 +206,7 @@ impl Operator for Unnest {
     fn apply(
         &self,
         cx: &mut Context<'_, '_>,
+        _: &[u8],
         rows: BTreeMap<Row, i64>,
         out: &mut Output,
     ) -> Outcome {
@@ -223,49 +217,5 @@ impl Operator for Unnest {
             }
         }
         Ok(())
-    }
-}
-
-/// Splits each batch by the key that the next operator needs.
-pub(super) enum Exchange {
-    /// The key is the sortable encoding of this number of first columns.
-    Prefix(usize),
-    /// The key is a digest of these columns, or else of all.
-    Digest(Option<Vec<usize>>),
-}
-
-impl Exchange {
-    fn key(&self, row: &[Value]) -> Result<Vec<u8>, Failure> {
-        match self {
-            Exchange::Prefix(width) => sorted_key(&[], &row[..*width], &[]),
-            Exchange::Digest(None) => Ok(digest(row).into()),
-            Exchange::Digest(Some(columns)) => {
-                Ok(digest(&Row::from_iter(columns.iter().map(|it| row[*it].clone()))).into())
-            }
-        }
-    }
-}
-
-impl Operator for Exchange {
-    fn apply(
-        &self,
-        cx: &mut Context<'_, '_>,
-        rows: BTreeMap<Row, i64>,
-        out: &mut Output,
-    ) -> Outcome {
-        if rows.len() == 1
-            && let Some(Ok(key)) = rows.keys().next().map(|row| self.key(row))
-        {
-            return Changes { rows, failures: BTreeMap::new() }.forward(cx, key);
-        }
-
-        let mut batches: BTreeMap<Vec<u8>, Changes> = BTreeMap::new();
-        for (row, count) in rows {
-            match self.key(&row) {
-                Ok(key) => _ = batches.entry(key).or_default().rows.insert(row, count),
-                Err(failure) => out.add(cx, Err(failure), count)?,
-            }
-        }
-        batches.into_iter().try_for_each(|(key, batch)| batch.forward(cx, key))
     }
 }
