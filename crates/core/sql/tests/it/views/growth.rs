@@ -34,7 +34,7 @@ const SUMMARIZING: [&str; 10] = [
 ];
 
 /// Parts of the listed queries that ask for more than linear work, also as history queries.
-const SUPERLINEAR: [&str; 16] = [
+const SUPERLINEAR: [&str; 17] = [
     // The rows are joined by a column with two values, and each pair is then tested.
     "b.b = a.b AND b.t <= a.t",
     "e.b = b.b AND e.t <= a.t",
@@ -52,6 +52,7 @@ const SUPERLINEAR: [&str; 16] = [
     "generate_series(k, 1, -1) AS g",
     "generate_series(k, 1, -1) WITH",
     "generate_series(c.k, a.id)",
+    "LEFT JOIN unnest(string_to_array(s, 'a'), string_to_array(s, NULL))",
     "string_agg(s, '') OVER w",
     "UNBOUNDED PRECEDING AND 1 FOLLOWING",
 ];
