@@ -23,7 +23,7 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 /// assign tasks without them for up to a minute.
 const HEARTBEAT_VERSION: i16 = 0;
 
-/// Runs until the member has left the group or failed.
+/// Runs until the member has left the group, or could not join it.
 pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     let admin = instance.admin(&format!("StreamThread-{}-member", index + 1))?;
     let runtime = &instance.runtime;
@@ -41,6 +41,10 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
             }
             Step::Heartbeat(request) => {
                 let is_unchanged = heartbeat(instance, link, &admin, &request).await;
+                let failure = link.member().failure().cloned();
+                if let Some(error) = failure {
+                    instance.fail(error);
+                }
                 // Do not wake a pooled stream thread for a heartbeat response that changes nothing.
                 if is_unchanged && instance.config.placement.is_some() {
                     continue;
@@ -75,7 +79,7 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     }
 
     admin.close();
-    link.member().failure().cloned().map_or(Ok(()), Err)
+    Ok(())
 }
 
 fn request_timeout(link: &ThreadLink) -> Duration {

@@ -8,7 +8,8 @@
 //! | joined | the thread has not polled for `max.poll.interval.ms` | stalled: leaves the group, then lost |
 //! | lost | the thread has dropped its tasks | joining |
 //! | any | the thread has ended | leaving, then ended |
-//! | any | an error that a retry cannot fix | ended, with the error |
+//! | joining | an error that a retry cannot fix | ended, with the error |
+//! | joined | such an error or status | failed, until the thread has ended |
 //!
 //! Two rules keep a task from having two owners that can both commit:
 //! - A heartbeat reports every task that the member was told of and that the thread has not
@@ -59,6 +60,7 @@ enum Phase {
     Joined { epoch: i32 },
     Stalled,
     Lost,
+    Failed(Error),
     Leaving,
     Ended(Option<Error>),
 }
@@ -176,6 +178,7 @@ impl Member {
 
     pub(crate) fn failure(&self) -> Option<&Error> {
         match &self.phase {
+            Phase::Failed(error) => Some(error),
             Phase::Ended(error) => error.as_ref(),
             _ => None,
         }
@@ -245,7 +248,7 @@ impl Member {
         }
         match self.phase {
             Phase::Ended(_) => Step::End,
-            Phase::Lost => Step::WaitUntil(u64::MAX),
+            Phase::Lost | Phase::Failed(_) => Step::WaitUntil(u64::MAX),
             Phase::Stalled => self.leave_step(Phase::Lost),
             Phase::Leaving => self.leave_step(Phase::Ended(None)),
             Phase::Joined { .. } if self.describe_is_due => Step::Describe,
@@ -374,7 +377,7 @@ impl Member {
                 SHUTDOWN_APPLICATION => ErrorKind::Stopped,
                 _ => continue,
             };
-            self.phase = Phase::Ended(Some(Error::new(kind, status.status_detail.clone())));
+            self.phase = Phase::Failed(Error::new(kind, status.status_detail.clone()));
         }
     }
 
@@ -404,6 +407,7 @@ impl Member {
             Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => {}
             Some(ErrorCode::UnknownServerError) => self.missed_response = true,
             _ if error.retriable() => self.missed_response = true,
+            _ if is_joined => self.phase = Phase::Failed(self.refusal(error)),
             _ => self.phase = Phase::Ended(Some(self.refusal(error))),
         }
     }

@@ -94,6 +94,27 @@ fn a_table_whose_topic_has_grown_has_each_key_once() {
 }
 
 #[test]
+fn a_view_whose_table_gets_more_partitions_is_repaired_as_its_error_says() {
+    const VIEW: &str = "MATERIALIZED VIEW total AS SELECT sum(v) AS n FROM u;";
+    let it = Fixture::start(&[("u", 1)]);
+    let row = |partition, v: i64| {
+        record("u", partition, json!({"v": v})).with_key("a").with_timestamp(recent_ms() + v)
+    };
+    it.produce([row(0, 1)]);
+    it.run(&format!(
+        "CREATE TABLE u (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='u', value_format='JSON');
+         CREATE {VIEW}"
+    ));
+    it.await_rows("SELECT n FROM total;", "[1]");
+
+    block_on(admin(&it.broker).create_partitions("u", 2)).unwrap();
+    it.produce([row(1, 2)]);
+    it.await_error("TOTAL", "run CREATE OR REPLACE MATERIALIZED VIEW");
+    it.run(&format!("CREATE OR REPLACE {VIEW}"));
+    it.await_rows("SELECT n FROM total;", "[2]");
+}
+
+#[test]
 fn added_partitions_are_read() {
     let it = Fixture::start(&[("s", 2)]);
     it.run(&format!("{STREAM} CREATE TABLE t AS SELECT v, COUNT(*) n FROM s GROUP BY v;"));

@@ -232,6 +232,12 @@ fn a_missing_source_topic_fails_the_member_after_a_grace_period() {
         member.on_response(now_ms, &response);
     }
     assert_eq!(member.failure().unwrap().to_string(), "Source topics a are missing.");
+
+    // It leaves the group only after its thread has ended, which may still have tasks.
+    assert_eq!(member.next(15_001, TaskOffsets::new), Step::WaitUntil(u64::MAX));
+    member.leave();
+    assert!(matches!(member.next(15_002, TaskOffsets::new), Step::Leave(_)));
+    assert_eq!(member.next(15_003, TaskOffsets::new), Step::End);
 }
 
 #[test]
