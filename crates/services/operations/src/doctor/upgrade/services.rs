@@ -66,6 +66,12 @@ const OF_PROCESSES: &[Change<BTreeSet<String>>] = &[
     },
     Change {
         affects: |services| services.contains("sql"),
+        effect: "a string that is not UTF-8 makes its record unreadable for the queries and views \
+                 that use it, also for running ones",
+        step: "If a producer writes such strings, correct it or declare the column as BYTES.",
+    },
+    Change {
+        affects: |services| services.contains("sql"),
         effect: "a SELECT reads a source's tables and views at one state, from copies on the \
                  server's disk, and spills to that disk unless it has only 1 GiB left",
         step: "To read each relation at a state of its own, set \
