@@ -19,8 +19,9 @@ use crate::Outcome;
 
 /// The interval at which running suites are polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// A suite that runs longer than this hangs, and is stopped.
-const TIMEOUT: Duration = Duration::from_secs(20 * 60);
+/// A suite that runs longer than this hangs, and is stopped. On a slow machine, `integration` needs
+/// 15 minutes of CPU time, and shares the cores.
+const TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// The timeout of a background suite, which may get little CPU time.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_secs(80 * 60);
 /// The idle policy yields the CPU at once, and the nice value makes `/proc/stat` count the time
