@@ -10,7 +10,7 @@
 //! | entry | key hash (16 bytes), offset (8), version (8) |
 //! | footer | format, entries, first offset, end offset, its epoch, replay offset, partition count, thinned offset (8 each), CRC-32C |
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_key_marks::KeyHash;
@@ -67,8 +67,8 @@ pub struct Run {
     pub(super) entries: u64,
     /// The number of entries in each level, from the leaves to the root.
     levels: Vec<u64>,
-    /// The entries of the level at which a search begins, once they have been read.
-    resident: OnceLock<Vec<Entry>>,
+    /// The entries of the [`resident_level`], at which a search begins.
+    resident: Vec<Entry>,
 }
 
 fn blocks_for(entries: u64) -> u64 {
@@ -78,6 +78,11 @@ fn blocks_for(entries: u64) -> u64 {
 fn levels_for(entries: u64) -> Vec<u64> {
     let above = |below: &u64| Some(blocks_for(*below)).filter(|blocks| *blocks > 1);
     std::iter::successors(Some(entries), above).collect()
+}
+
+/// The lowest level above the leaves that is small enough for memory; `None` for a single leaf.
+fn resident_level(levels: &[u64]) -> Option<usize> {
+    (1..levels.len()).find(|level| levels[*level] <= RESIDENT_ENTRIES)
 }
 
 /// The approximate size of a run's file.
@@ -97,7 +102,7 @@ fn unseal(bytes: &[u8]) -> Option<&[[u8; 8]]> {
 }
 
 impl Run {
-    /// Opens a run; `None` if the file is gone, incomplete or of another format.
+    /// Opens a run; `None` if the file is gone, incomplete, damaged or of another format.
     pub(super) fn open(disk: &dyn Disk, path: &str) -> Result<Option<Run>, LogError> {
         let file = match disk.open(path, OpenMode::Existing) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
@@ -123,12 +128,16 @@ impl Run {
         };
         let entries = entries.cast_unsigned();
         let is_whole = entries <= length && bytes_for(entries) == position;
-        let is_valid = is_whole && from < to && path.ends_with(&coverage.file_name());
-        Ok(is_valid.then(|| Run::new(file, coverage, entries)))
-    }
+        if !(is_whole && from < to && path.ends_with(&coverage.file_name())) {
+            return Ok(None);
+        }
 
-    fn new(file: Arc<dyn DiskFile>, coverage: Coverage, entries: u64) -> Run {
-        Run { file, coverage, entries, levels: levels_for(entries), resident: OnceLock::new() }
+        let run =
+            Run { file, coverage, entries, levels: levels_for(entries), resident: Vec::new() };
+        let Some(level) = resident_level(&run.levels) else { return Ok(Some(run)) };
+        let blocks = (0..blocks_for(run.levels[level])).map(|number| run.block(level, number).ok());
+        let blocks: Option<Vec<_>> = blocks.collect();
+        Ok(blocks.map(|blocks| Run { resident: blocks.concat(), ..run }))
     }
 
     /// The name of the run's file in the partition directory.
@@ -165,22 +174,13 @@ impl Run {
                 as u64
         };
         let mut number = 0;
-        if let Some(top) = (1..self.levels.len()).find(|it| self.levels[*it] <= RESIDENT_ENTRIES) {
-            number = child(self.resident(top)?);
+        if let Some(top) = resident_level(&self.levels) {
+            number = child(&self.resident);
             for level in (1..top).rev() {
                 number = number * BLOCK_ENTRIES as u64 + child(&self.block(level, number)?);
             }
         }
         Ok((number, self.block(0, number)?))
-    }
-
-    fn resident(&self, level: usize) -> Result<&[Entry], KeyError> {
-        if let Some(entries) = self.resident.get() {
-            return Ok(entries);
-        }
-        let blocks = (0..blocks_for(self.levels[level])).map(|number| self.block(level, number));
-        let entries = blocks.collect::<Result<Vec<_>, _>>()?.concat();
-        Ok(self.resident.get_or_init(|| entries))
     }
 
     /// The key's last entry that is `wanted`.
@@ -300,7 +300,11 @@ impl RunWriter {
     /// Completes the file durably.
     pub(super) fn finish(mut self) -> Result<Run, LogError> {
         self.end_block();
+        let mut resident = Vec::new();
         while self.firsts.len() > 1 {
+            if resident.is_empty() && self.firsts.len() as u64 <= RESIDENT_ENTRIES {
+                resident.clone_from(&self.firsts);
+            }
             for first in std::mem::take(&mut self.firsts) {
                 self.push_to_level(first)?;
             }
@@ -325,6 +329,6 @@ impl RunWriter {
         self.sync()?;
 
         let Self { file, coverage, entries, .. } = self;
-        Ok(Run::new(file, coverage, entries))
+        Ok(Run { file, coverage, entries, levels: levels_for(entries), resident })
     }
 }

@@ -216,8 +216,11 @@ fn a_search_descends_from_the_level_that_is_in_memory() {
     }
     bench.flush(Offset(270_000), Offset::ZERO);
 
-    for number in (0..270_000).step_by(191) {
-        assert_eq!(bench.offsets(&format!("k{number}"), KeyStart::Last, 9), [Offset(number)]);
+    for _ in ["as written", "as opened"] {
+        for number in (0..270_000).step_by(191) {
+            assert_eq!(bench.offsets(&format!("k{number}"), KeyStart::Last, 9), [Offset(number)]);
+        }
+        bench.index = bench.open(ALONE).unwrap();
     }
 }
 
